@@ -70,8 +70,8 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/etcd/state/plan-transaction.ts',
-        replace: 'checkRevision(operation.value.revision, state);',
-        by: 'if (this.#keyspace.hasProposed) checkRevision(operation.value.revision, state);',
+        replace: 'checkRevision(revision, this.#state);',
+        by: 'if (this.#keyspace.hasProposed) checkRevision(revision, this.#state);',
       },
       {
         file: 'node/features/etcd/leader/keyspace-writes.ts',

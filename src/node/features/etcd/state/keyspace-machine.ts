@@ -19,6 +19,7 @@ import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { EntryId, ShardId, Term } from '../../../../lib/kernel/ids.ts';
 import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
+import type { DeleteRangeRequest, PutRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import {
   type KeyspaceLease,
   type KeyspaceLoad,
@@ -52,7 +53,7 @@ import { checkRevision, type KeyspaceView, planTransaction } from './plan-transa
 import { after, type Position, rangeOf } from './positions.ts';
 import { Records } from './records.ts';
 import { Revisions, type Usage } from './revisions.ts';
-import { decodeTransaction, type KeyOperation } from './transaction.ts';
+import { decodeTransaction } from './transaction.ts';
 
 /** The used fractions of the quota, and of the index's memory limit. */
 export type Shares = Readonly<Record<'quota' | 'index', number>>;
@@ -221,7 +222,15 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     this.#isExempt = command.isExempt;
     if (timestamp !== undefined) this.clock.advance(timestamp);
     const { revision } = this.state;
-    const outcome = yield* this.#attempt(command.action, batch);
+    const { action } = command;
+    let outcome: Result;
+    try {
+      outcome = yield* action.case === 'txn'
+        ? this.#transact(action.value, batch)
+        : this.#execute(action);
+    } catch (error) {
+      outcome = this.#failedWith(error);
+    }
     const result = KeyspaceOutcome.encode({ revision, ...outcome });
     if (session !== undefined) this.#sessions.record(session, result, batch);
     return result;
@@ -283,18 +292,14 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   }
 
   /** Every replica gets the same EtcdError. Other errors, such as a corrupt record, are local. */
-  *#attempt(action: Action, batch: ApplyBatch): Steps<Result> {
-    try {
-      return yield* this.#execute(action, batch);
-    } catch (error) {
-      const failure = failureOf(error);
-      if (failure === undefined) throw error;
-      assert(this.#subRevision === 0, `A command has failed with ${failure} after a write`);
-      return { failure };
-    }
+  #failedWith(error: unknown): Result {
+    const failure = failureOf(error);
+    if (failure === undefined) throw error;
+    assert(this.#subRevision === 0, `A command has failed with ${failure} after a write`);
+    return { failure };
   }
 
-  *#execute(action: Action, batch: ApplyBatch): Steps<Result> {
+  *#execute(action: Exclude<Action, { case: 'txn' }>): Steps<Result> {
     switch (action.case) {
       case 'create':
         return this.#create(action.value);
@@ -312,8 +317,6 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     this.requireOpen();
     const { state } = this;
     switch (action.case) {
-      case 'txn':
-        return yield* this.#transact(action.value, batch);
       case 'compact':
         if (action.value <= state.compacted) throw etcdError('compacted');
         checkRevision(action.value, state);
@@ -359,40 +362,43 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
   // ---- keys and leases -------------------------------------------------------------------------
 
   *#transact(request: Uint8Array, batch: ApplyBatch): Steps<Result> {
+    this.requireOpen();
     const transaction = decodeTransaction(request, requestLimitsOf(this.state));
     const options = { keyspace: this, flushed: batch, isSliced: this.#isSliced };
     const { branches, operations, added } = yield* planTransaction(transaction, options);
     if (added.sizeBytes > 0 && !this.#isExempt) this.#requireSpace(added);
     const changes: number[] = [];
-    for (const operation of operations) {
-      yield* this.#write(operation, batch);
+    for (const { case: type, value } of operations) {
+      if (type === 'requestPut') yield this.#put(value, batch);
+      else if (type === 'requestDeleteRange') yield* this.#deleteRange(value);
       changes.push(this.#subRevision);
     }
     this.#endRevision();
     return { branches, changes };
   }
 
-  *#write({ case: type, value: request }: KeyOperation, batch: ApplyBatch): Steps<void> {
+  /** Returns the cost, as `#delete` and `#add` do. */
+  #put(request: PutRequest, batch: ApplyBatch): number {
     const { state, revisions } = this;
-    const revision = state.revision + 1;
-    if (type === 'requestDeleteRange') {
-      yield ITEM_COST + request.key.length;
-      for (const { changes, cost } of revisions.index.scan(rangeOf(request), after(revision))) {
-        yield cost;
-        for (const { key } of changes) yield this.#delete(key);
-      }
-    } else if (type === 'requestPut') {
-      const key = toMapKey(request.key);
-      // Even with `ignoreLease` or `ignoreValue`, an earlier operation may have deleted the key.
-      const old = liveOrNone(revisions.index.latest(key));
-      const change = {
-        key,
-        createRevision: old?.createRevision ?? revision,
-        version: (old?.version ?? 0) + 1,
-        lease: request.ignoreLease ? (old?.lease ?? 0n) : request.lease,
-      };
-      const value = old && request.ignoreValue ? revisions.valueOf(old, batch) : request.value;
-      yield this.#add(change, value);
+    const key = toMapKey(request.key);
+    // Even with `ignoreLease` or `ignoreValue`, an earlier operation may have deleted the key.
+    const old = liveOrNone(revisions.index.latest(key));
+    const change = {
+      key,
+      createRevision: old?.createRevision ?? state.revision + 1,
+      version: (old?.version ?? 0) + 1,
+      lease: request.ignoreLease ? (old?.lease ?? 0n) : request.lease,
+    };
+    const value = old && request.ignoreValue ? revisions.valueOf(old, batch) : request.value;
+    return this.#add(change, value);
+  }
+
+  *#deleteRange(request: DeleteRangeRequest): Steps<void> {
+    const position = after(this.state.revision + 1);
+    yield ITEM_COST + request.key.length;
+    for (const { changes, cost } of this.revisions.index.scan(rangeOf(request), position)) {
+      yield cost;
+      for (const { key } of changes) yield this.#delete(key);
     }
   }
 
@@ -400,12 +406,21 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
     return this.#add({ key, createRevision: 0, version: 0, lease: 0n }, EMPTY);
   }
 
-  /** Returns the cost. */
-  #add(change: Omit<NewChange, keyof Position | 'valueBytes'>, value: Uint8Array): number {
-    const placed = { ...change, revision: this.state.revision + 1, subRevision: this.#subRevision };
-    this.leases.follow(this.revisions.add(placed, value));
+  #add(fields: Omit<NewChange, keyof Position | 'valueBytes'>, value: Uint8Array): number {
+    const { key, createRevision, version, lease } = fields;
+    const revision = this.state.revision + 1;
+    const change = {
+      key,
+      revision,
+      subRevision: this.#subRevision,
+      createRevision,
+      version,
+      lease,
+      valueBytes: value.length,
+    };
+    this.leases.follow(this.revisions.add(change, value));
     this.#subRevision += 1;
-    return RECORD_COST + change.key.length + value.length;
+    return RECORD_COST + key.length + value.length;
   }
 
   /** The revision grows only if a key has changed. Returns the number of changes. */
@@ -488,7 +503,7 @@ export class KeyspaceMachine implements StateMachine, KeyspaceView {
       const hasEnded = lease !== 0n && this.leases.get(lease) === undefined;
       if (hasEnded || revisions.index.latest(key) !== undefined) continue;
       const position = { revision: modRevision, subRevision: state.loaded };
-      const change = { ...position, key, createRevision, version, lease };
+      const change = { ...position, key, createRevision, version, lease, valueBytes: value.length };
       this.leases.follow(revisions.add(change, value, { isLoaded: true }));
       state.loaded += 1;
       yield RECORD_COST + key.length + value.length;

@@ -8,12 +8,15 @@ import {
   type Compare,
   Compare_CompareResult,
   Compare_CompareTarget,
+  type PutRequest,
+  type RangeRequest,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { etcdError } from '../etcd-error.ts';
 import { INDEX_ENTRY_BYTES, VISITED_KEYS_MAX } from '../etcd-limits.ts';
 import { type Change, liveOrNone } from './keys/change.ts';
+import type { Batch } from './keys/key-index.ts';
 import type { Lease, Leases } from './leases.ts';
 import { after, type IndexRange, rangeOf } from './positions.ts';
 import type { Revisions, Usage } from './revisions.ts';
@@ -48,10 +51,8 @@ const TOMBSTONES_PER_VISIT = 16;
  * Only a transaction that does not write may see later commands applied between its steps. Throws
  * EtcdError or CorruptRecordError.
  */
-export function* planTransaction(transaction: Transaction, options: PlanOptions): Steps<Plan> {
-  const planner = new Planner(options);
-  yield* planner.add(transaction);
-  return planner.plan;
+export function planTransaction(transaction: Transaction, options: PlanOptions): Steps<Plan> {
+  return new Planner(options).add(transaction);
 }
 
 /** A revision of 0 or less means the newest. */
@@ -61,11 +62,11 @@ export function checkRevision(revision: number, state: Bounds): void {
 }
 
 class Planner {
-  readonly plan: Plan = { branches: [], operations: [], added: { sizeBytes: 0, indexBytes: 0 } };
+  readonly #plan: Plan = { branches: [], operations: [], added: { sizeBytes: 0, indexBytes: 0 } };
   readonly #keyspace: KeyspaceView;
   readonly #flushed: RecordReader;
   readonly #isSliced: boolean;
-  /** As of the first step. */
+  /** As of the start of the transaction. */
   readonly #state: Bounds;
   #visited = 0;
 
@@ -76,50 +77,51 @@ class Planner {
     this.#state = { revision: keyspace.state.revision, compacted: keyspace.state.compacted };
   }
 
-  *add({ compare, success, failure }: Transaction): Steps<void> {
+  *add({ compare, success, failure }: Transaction): Steps<Plan> {
     let hasHeld = true;
     for (const one of compare) hasHeld &&= yield* this.#holds(one);
-    this.plan.branches.push(hasHeld);
+    this.#plan.branches.push(hasHeld);
     for (const operation of hasHeld ? success : failure) {
-      if (operation.case === 'requestTxn') yield* this.add(operation.value);
-      else yield* this.#addOperation(operation);
+      if (operation.case === 'requestTxn') {
+        yield* this.add(operation.value);
+        continue;
+      }
+      this.#plan.operations.push(operation);
+      yield ITEM_COST + operation.value.key.length;
+      if (operation.case === 'requestPut') this.#checkPut(operation.value);
+      else if (operation.case === 'requestRange') this.#checkRange(operation.value);
+      else if (!this.#isSliced) this.#visit(yield* this.#visitTombstones(rangeOf(operation.value)));
     }
+    return this.#plan;
   }
 
-  *#addOperation(operation: KeyOperation): Steps<void> {
+  #checkRange({ revision }: RangeRequest): void {
+    checkRevision(revision, this.#state);
+    // In a transaction, etcd also checks a negative revision. Its compacted one starts at -1.
+    if (revision < (this.#state.compacted > 0 ? 0 : -1)) throw etcdError('compacted');
+  }
+
+  #checkPut({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): void {
     const { revisions, leases } = this.#keyspace;
-    const state = this.#state;
-    this.plan.operations.push(operation);
-    yield ITEM_COST + operation.value.key.length;
-    if (operation.case === 'requestRange') {
-      checkRevision(operation.value.revision, state);
-      // In a transaction, etcd also checks a negative revision. Its compacted one starts at -1.
-      if (operation.value.revision < (state.compacted > 0 ? 0 : -1)) throw etcdError('compacted');
-    } else if (operation.case === 'requestDeleteRange') {
-      if (!this.#isSliced) this.#visit(yield* this.#visitTombstones(rangeOf(operation.value)));
-    } else {
-      const { key, value, lease, ignoreValue, ignoreLease } = operation.value;
-      const latest = (): Change | undefined => revisions.index.latest(toMapKey(key));
-      if (lease !== 0n) checkLease(leases.get(lease), latest);
-      let valueBytes = value.length;
-      if (ignoreValue || ignoreLease) {
-        const current = liveOrNone(latest());
-        if (current === undefined) throw etcdError('keyNotFound');
-        if (ignoreValue) valueBytes = this.#visitValue(current);
-      }
-      this.plan.added.sizeBytes += key.length + valueBytes;
-      this.plan.added.indexBytes += key.length + INDEX_ENTRY_BYTES;
+    const latest = (): Change | undefined => revisions.index.latest(toMapKey(key));
+    if (lease !== 0n) checkLease(leases.get(lease), latest);
+    let valueBytes = value.length;
+    if (ignoreValue || ignoreLease) {
+      const current = liveOrNone(latest());
+      if (current === undefined) throw etcdError('keyNotFound');
+      if (ignoreValue) valueBytes = this.#visitValue(current);
     }
+    this.#plan.added.sizeBytes += key.length + valueBytes;
+    this.#plan.added.indexBytes += key.length + INDEX_ENTRY_BYTES;
   }
 
   /** As in etcd, an empty range fails a comparison of values, and has 0 in all other fields. */
   *#holds(compare: Compare): Steps<boolean> {
-    const { index } = this.#keyspace.revisions;
     const isByValue = compare.target === Compare_CompareTarget.VALUE;
     let isEmpty = true;
     yield ITEM_COST + compare.key.length;
     if (compare.rangeEnd.length > 0) yield* this.#visitTombstones(rangeOf(compare));
-    for (const { changes, cost } of index.scan(rangeOf(compare), after(this.#state.revision))) {
+    for (const { changes, cost } of this.#keysOf(compare)) {
       yield cost;
       for (const change of changes) {
         isEmpty = false;
@@ -129,6 +131,14 @@ class Planner {
       }
     }
     return !isEmpty || (!isByValue && isMet(compare, this.#order(compare)));
+  }
+
+  #keysOf(compare: Compare): Iterable<Batch> {
+    const { index } = this.#keyspace.revisions;
+    const { revision } = this.#state;
+    if (compare.rangeEnd.length > 0) return index.scan(rangeOf(compare), after(revision));
+    const change = index.at(toMapKey(compare.key), revision);
+    return change === undefined ? [] : [{ changes: [change], cost: ITEM_COST }];
   }
 
   #order({ target, targetUnion: operand }: Compare, change?: Change): number {

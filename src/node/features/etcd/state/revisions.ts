@@ -42,6 +42,7 @@ export interface Stored {
 
 /** One `trim` or `purge` command deletes about this many changes. */
 const BATCH_CHANGES = 2000;
+const WRITTEN = { isLoaded: false };
 
 /** Invariant: the usage depends only on the stored records, so a restart does not change it. */
 export class Revisions {
@@ -102,18 +103,12 @@ export class Revisions {
   }
 
   /** Stores the newest change of a key. A key from a restore (`isLoaded`) is not a watch event. */
-  add(
-    fields: Omit<NewChange, 'valueBytes'>,
-    value: Uint8Array,
-    { isLoaded } = { isLoaded: false },
-  ): Change {
+  add(change: NewChange, value: Uint8Array, { isLoaded } = WRITTEN): Change {
     const records = this.#records;
-    const { key, revision, subRevision, createRevision, version, lease } = fields;
-    const valueBytes = value.length;
+    const { key, createRevision, version, lease, valueBytes } = change;
     const stored = { key: mapKeyBytes(key), createRevision, version, lease, valueBytes };
-    records.put(records.changeKey(CHANGE, fields), KeyspaceChange.encode(stored), !isLoaded);
-    if (valueBytes > 0) records.put(records.changeKey(VALUE, fields), value, !isLoaded);
-    const change = { key, revision, subRevision, createRevision, version, lease, valueBytes };
+    records.put(records.changeKey(CHANGE, change), KeyspaceChange.encode(stored), !isLoaded);
+    if (valueBytes > 0) records.put(records.changeKey(VALUE, change), value, !isLoaded);
     return this.#link(change, !isLoaded);
   }
 

@@ -89,6 +89,14 @@ export function checkRange(request: RangeRequest): void {
     throw etcdError('invalidSort');
 }
 
+export function checkPut(request: PutRequest): void {
+  checkKey(request);
+  const { key, value, lease, ignoreValue, ignoreLease } = request;
+  if (ignoreValue && value.length > 0) throw etcdError('valueProvided');
+  if (ignoreLease && lease !== 0n) throw etcdError('leaseProvided');
+  if (key.length > KEY_BYTES_MAX) throw etcdError('requestTooLarge');
+}
+
 /** Rejects a branch that could put a key and write it again. */
 export function checkDuplicates({ success, failure }: Transaction): void {
   for (const branch of [success, failure]) {
@@ -108,13 +116,9 @@ export function hasOperation(
 }
 
 function checked(operation: KeyOperation): KeyOperation {
-  checkKey(operation.value);
   if (operation.case === 'requestRange') checkRange(operation.value);
-  if (operation.case !== 'requestPut') return operation;
-  const { key, value, lease, ignoreValue, ignoreLease } = operation.value;
-  if (ignoreValue && value.length > 0) throw etcdError('valueProvided');
-  if (ignoreLease && lease !== 0n) throw etcdError('leaseProvided');
-  if (key.length > KEY_BYTES_MAX) throw etcdError('requestTooLarge');
+  else if (operation.case === 'requestPut') checkPut(operation.value);
+  else checkKey(operation.value);
   return operation;
 }
 

@@ -33,6 +33,17 @@ interface Span {
   readonly to: number;
 }
 
+/** Where a key is or belongs, until a key is added or removed. */
+interface Place {
+  readonly key: string;
+  readonly edits: number;
+  readonly number: number;
+  readonly chunk: Chunk;
+  readonly at: number;
+  /** Undefined if the key is absent. */
+  readonly keyId: number | undefined;
+}
+
 export interface Batch {
   readonly changes: readonly Change[];
   /** What it took to find them, for the caller to yield. */
@@ -51,6 +62,8 @@ export class KeyIndex {
   #keys = 0;
   /** Grows when a key is added or removed, so that a paused read knows when to seek again. */
   #edits = 0;
+  /** An update looks its key up three times: to compare it, to read it, and to add a change. */
+  #lastPlace: Place | undefined;
 
   get memoryBytes(): number {
     const { changes, keys } = this.#tables;
@@ -69,8 +82,15 @@ export class KeyIndex {
 
   /** The newest change of the key, which may be a tombstone. */
   latest(key: string): Change | undefined {
-    const chunk = this.#chunks[this.#findChunk(key)];
-    return chunk && this.#latestAt(chunk, this.#findKey(chunk, key), key);
+    const keyId = this.#chunks.length === 0 ? undefined : this.#placeOf(key).keyId;
+    return keyId === undefined ? undefined : this.latestOf(keyId);
+  }
+
+  /** The key at a revision that is the newest or nearly so. Undefined if it does not exist. */
+  at(key: string, revision: number): Change | undefined {
+    let change = this.latest(key);
+    while (change !== undefined && change.revision > revision) change = change.previous;
+    return liveOrNone(change);
   }
 
   latestOf(keyId: number): Change {
@@ -79,11 +99,9 @@ export class KeyIndex {
 
   /** The change must be the newest of its key. */
   add(fields: NewChange): Change {
+    const previous = this.latest(fields.key);
     if (this.#chunks.length === 0) this.#chunks.push(this.#chunkOf([]));
-    const number = this.#findChunk(fields.key);
-    const chunk = this.#chunkAt(number);
-    const at = this.#findKey(chunk, fields.key);
-    const previous = this.#latestAt(chunk, at, fields.key);
+    const { number, chunk, at } = this.#placeOf(fields.key);
     const change = Change.add(this.#tables, fields, previous);
     chunk.live += countOf(change) - countOf(previous);
     chunk.revision = Math.max(chunk.revision, fields.revision);
@@ -197,10 +215,16 @@ export class KeyIndex {
     return search(chunk.keys.length, (at) => keys.compareTo(keyAt(chunk, at), key) < 0);
   }
 
-  #latestAt(chunk: Chunk, at: number, key: string): Change | undefined {
-    const keyId = chunk.keys[at];
-    const isFound = keyId !== undefined && this.#tables.keys.compareTo(keyId, key) === 0;
-    return isFound ? this.latestOf(keyId) : undefined;
+  #placeOf(key: string): Place {
+    const edits = this.#edits;
+    if (this.#lastPlace?.edits === edits && this.#lastPlace.key === key) return this.#lastPlace;
+    const number = this.#findChunk(key);
+    const chunk = this.#chunkAt(number);
+    const at = this.#findKey(chunk, key);
+    const next = chunk.keys[at];
+    const isFound = next !== undefined && this.#tables.keys.compareTo(next, key) === 0;
+    this.#lastPlace = { key, edits, number, chunk, at, keyId: isFound ? next : undefined };
+    return this.#lastPlace;
   }
 
   /** One batch, after empty ones while it walks long histories. */
