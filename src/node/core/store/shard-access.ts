@@ -184,6 +184,7 @@ export function pointRange(key: Uint8Array): KeyRange {
 
 /** The shard must contain the first part of the range in scan order, or that part is skipped. */
 function holdsBeginning(meta: KeyRange, { range, isReverse }: Address): boolean {
+  if (range === meta) return true;
   if (isReverse !== true) return rangeContains(meta, range.start);
   return rangesOverlap(meta, range) && equalBytes(earlierEnd(meta.end, range.end), range.end);
 }

@@ -20,6 +20,7 @@ import type { KeyspaceContext } from '../client/keyspace-router.ts';
 import { isPaged, RangeCursor, readRanges } from '../client/ranges.ts';
 import {
   type PagedTxnResponse,
+  runPut,
   runTransaction,
   type TransactionPorts,
 } from '../client/transactions.ts';
@@ -80,6 +81,7 @@ export class KvCalls {
   }
 
   put(value: PutRequest, context: KeyspaceContext): Promise<object> {
+    if (!value.prevKv) return runPut(this.#options, value, context);
     return this.#only({ case: 'requestPut', value }, context);
   }
 

@@ -2,8 +2,9 @@
 // It has the queue, budget and accounting of any other range, but needs no routing and no pages.
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
-import { toMapKey } from '../../../../lib/kernel/bytes.ts';
+import { type KeyRange, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { isFinal, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { NO_ID, type ShardId } from '../../../../lib/kernel/ids.ts';
 import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import type { RangeRequest, RangeResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { withinBudget } from '../../../core/routing/call-context.ts';
@@ -42,6 +43,8 @@ const NO_CALL = { case: undefined } as const;
 export class KeyReads {
   readonly #options: KeyReadsOptions;
   readonly #shards: ShardAccess<KeyspaceMachine>;
+  /** By address, because a search among the shards compares keys of over 4 KiB. */
+  readonly #shardIds = new WeakMap<KeyRange, ShardId>();
 
   constructor(options: KeyReadsOptions) {
     this.#options = options;
@@ -56,9 +59,16 @@ export class KeyReads {
   }
 
   #replicaOf(keyspace: string): Leader | undefined {
-    const { store, addresses, kind } = this.#options;
-    const replica = store.context.host.at(addresses.of(keyspace).start);
-    if (replica?.is(kind) !== true || keyspaceOf(replica.meta) !== keyspace) return undefined;
+    const { store, addresses } = this.#options;
+    const range = addresses.of(keyspace);
+    const own = (shardId = NO_ID): Leader | undefined => {
+      const replica = this.#shards.get(shardId);
+      return replica && keyspaceOf(replica.meta) === keyspace ? replica : undefined;
+    };
+    const replica =
+      own(this.#shardIds.get(range)) ?? own(store.context.host.at(range.start)?.shardId);
+    if (replica === undefined) return undefined;
+    this.#shardIds.set(range, replica.shardId);
     return replica.isLeader || store.servesFollowerReads(replica.shardId) ? replica : undefined;
   }
 
@@ -66,10 +76,10 @@ export class KeyReads {
     const { store, operations, addresses, thread } = this.#options;
     const { keyspace: name } = context;
     const { generation } = meta.epoch;
-    const range = addresses.of(name);
-    const address = { shardId, generation, range, name, call: NO_CALL, isFollowerRead: true };
+    const address = { shardId, generation, range: meta, isFollowerRead: true };
     const deadline = Math.min(context.deadline, store.context.clock.now() + CONFIRM_MS);
-    operations.listener?.record(KEYSPACE_READ, address);
+    const range = addresses.of(name);
+    operations.listener?.record(KEYSPACE_READ, { shardId, generation, range, name, call: NO_CALL });
     return this.#shards
       .whenReadable(address, { deadline }, (one) => thread.run(name, this.#step(one, key, context)))
       .catch(ignoreRetryable);
@@ -86,10 +96,8 @@ export class KeyReads {
     const { state, revisions } = machine;
     const { id: clusterId, revision } = state;
     const header = { clusterId, memberId: memberId(), revision, raftTerm };
-    let change = revisions.index.latest(toMapKey(key));
-    // A command that is partly applied has changes above the revision.
-    while (change !== undefined && change.revision > revision) change = change.previous;
-    if (change === undefined || change.version === 0) {
+    const change = revisions.index.at(toMapKey(key), revision);
+    if (change === undefined) {
       budget?.claim(0);
       return { header, kvs: [], more: false, count: 0 };
     }

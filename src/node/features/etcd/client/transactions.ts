@@ -4,7 +4,13 @@
 import { DEFAULT_REQUEST_LIMITS } from '../../../../lib/api/keyspace/request-limits.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
-import { type ResponseOp, TxnRequest, TxnResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import {
+  type PutRequest,
+  type PutResponse,
+  type ResponseOp,
+  TxnRequest,
+  TxnResponse,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceOutcome } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { CODE, EtcdError, etcdError, failureOf } from '../etcd-error.ts';
 import { LargeResponse, PagedList } from '../large-response.ts';
@@ -12,6 +18,7 @@ import { revisionAfter } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
 import {
   checkDuplicates,
+  checkPut,
   hasOperation,
   type KeyOperation,
   type Operation,
@@ -82,6 +89,19 @@ export async function runTransaction(
   return ranges.some(isPaged) ? new LargeResponse(response, explain) : encodeNested(response);
 }
 
+/** The short path for a put that does not return the previous key. */
+export async function runPut(
+  { router }: TransactionPorts,
+  value: PutRequest,
+  context: KeyspaceContext,
+): Promise<Pick<PutResponse, 'header'>> {
+  checkPut(value);
+  const txn = TxnRequest.encode({ success: [{ request: { case: 'requestPut', value } }] });
+  const shape = { operations: 1, hasBoundedCost: !value.ignoreValue };
+  const { header } = await router.command({ case: 'txn', value: txn }, context, shape);
+  return { header };
+}
+
 /** Of all branches, including the comparisons. */
 function countOperations({ compare, success, failure }: Transaction): number {
   const add = (sum: number, one: Operation): number =>
@@ -120,19 +140,22 @@ function mapOperations<Result>(
 /** One for each range, and for each write that returns the previous keys. */
 function queriesOf(transaction: Transaction, outcome: KeyspaceOutcome): RangeQuery[] {
   const { revision, changes } = outcome;
-  return mapOperations<RangeQuery[]>(transaction, outcome, {
+  const queries: RangeQuery[] = [];
+  mapOperations(transaction, outcome, {
     operation: ({ case: type, value }, number) => {
+      if (type !== 'requestRange' && !value.prevKv) return;
       const position = { revision: revision + 1, subRevision: changes[number - 1] ?? 0 };
       if (type === 'requestRange') {
         const at = value.revision > 0 ? after(value.revision) : position;
-        return [{ request: value, position: at }];
+        queries.push({ request: value, position: at });
+        return;
       }
-      if (!value.prevKv) return [];
       const range = type === 'requestPut' ? {} : { rangeEnd: value.rangeEnd };
-      return [{ request: rangeRequest({ key: value.key, ...range }), position }];
+      queries.push({ request: rangeRequest({ key: value.key, ...range }), position });
     },
-    transaction: (_, queries) => queries.flat(),
+    transaction: () => {},
   });
+  return queries;
 }
 
 /** `ranges` has the result of each query. */
