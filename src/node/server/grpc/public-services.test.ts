@@ -49,6 +49,7 @@ interface Started {
   /** Calls one method of KV and answers what came back, or rejects with the gRPC error. */
   call(method: string, request: object, options?: CallOptions): Promise<object>;
   checkHealth(service: string): Promise<object>;
+  listHealth(): Promise<unknown>;
 }
 
 /** The client options for each message encoding. */
