@@ -3,7 +3,7 @@
 // its own version byte, so that a newer release can read what an older one wrote. Network messages
 // use protobuf instead.
 
-import { assert, assertSafeInteger } from './assert.ts';
+import { AssertionError, assertSafeInteger } from './assert.ts';
 import { view } from './bytes.ts';
 
 /** Malformed input. The code that decodes at a boundary converts it to the appropriate error. */
@@ -54,7 +54,7 @@ export class ByteWriter {
   }
 
   u32(value: number): this {
-    assert(value >>> 0 === value, () => `${value} does not fit in four bytes`);
+    if (value >>> 0 !== value) throw new AssertionError(`${value} does not fit in four bytes`);
     this.#reserve(4);
     this.#put32(value);
     return this;

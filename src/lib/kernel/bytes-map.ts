@@ -58,6 +58,14 @@ export class BytesMap<Value> {
     yield* this.#others.values();
   }
 
+  /** The same as `values`, without the cost of a generator. */
+  toArray(): Value[] {
+    const values: Value[] = [];
+    for (const entry of this.#byHash.values()) values.push(entry.value);
+    for (const value of this.#others.values()) values.push(value);
+    return values;
+  }
+
   #isAmongOthers(key: Uint8Array): boolean {
     return this.#others.size > 0 && this.#others.has(toMapKey(key));
   }

@@ -124,10 +124,12 @@ export class LevelDatabase {
     // A chained batch copies each operation straight into LevelDB: half the time of an array.
     const batch = this.#native.batch();
     try {
-      for (const [at, operation] of operations.entries()) {
-        if (at > 0 && at % PIECE_OPERATIONS === 0) await this.yieldToEventLoop();
-        if (operation.type === 'put') batch.put(operation.key, operation.value);
-        else batch.del(operation.key);
+      for (let at = 0; at < operations.length; at += PIECE_OPERATIONS) {
+        if (at > 0) await this.yieldToEventLoop();
+        operations.slice(at, at + PIECE_OPERATIONS).forEach((operation) => {
+          if (operation.type === 'put') batch.put(operation.key, operation.value);
+          else batch.del(operation.key);
+        });
       }
       if (batch.length > 0) batch.del(ANCHOR);
       await beforeCommit?.();

@@ -112,7 +112,7 @@ export class KeyspaceRouter {
   }
 
   /** Applies the command at most once. The header has the revision after it. */
-  async command(
+  command(
     action: Action,
     context: KeyspaceContext,
     { operations, hasBoundedCost }: CommandShape = { operations: 1, hasBoundedCost: false },
@@ -127,9 +127,10 @@ export class KeyspaceRouter {
           : this.#attempts({ case: 'command', value: toCommand(action, session) }, context),
       );
     const queue = this.#queueOf(context, action.case === 'renew');
-    const response = await queue.run(context, write, weight);
-    const { header, value } = this.#open(response, 'outcome', context);
-    return { header: { ...header, revision: revisionAfter(value) }, value };
+    return queue.run(context, write, weight).then((response) => {
+      const { header, value } = this.#open(response, 'outcome', context);
+      return { header: { ...header, revision: revisionAfter(value) }, value };
+    });
   }
 
   /** A call that changes nothing. With a budget, it must run inside `budget.run`. */
