@@ -30,10 +30,7 @@ export class InFlightMap<Key, Value> {
     if (!this.#entries.delete(key)) return false;
     this.#deletions += 1;
     if (this.#deletions < Math.max(DELETIONS_MIN, this.size)) return true;
-    const entries = new Map<Key, Value>();
-    for (const [one, value] of this.#entries) entries.set(one, value);
-    this.#entries = entries;
-    this.#deletions = 0;
+    this.#renew();
     return true;
   }
 
@@ -48,6 +45,14 @@ export class InFlightMap<Key, Value> {
 
   values(): Value[] {
     return [...this.#entries.values()];
+  }
+
+  #renew(): void {
+    const entries = new Map<Key, Value>();
+    // An iterator would allocate a pair for each entry.
+    this.#entries.forEach((value, key) => void entries.set(key, value));
+    this.#entries = entries;
+    this.#deletions = 0;
   }
 }
 
