@@ -47,7 +47,8 @@ export async function readFirings(
 /** Returns the queries of all panels and plots that have never returned a number. */
 export async function findEmptyQueries(since: number): Promise<readonly string[]> {
   const ofPanels = PANELS.flatMap(({ targets }) =>
-    targets.map(({ expr }) => substitute(expr, VARIABLES)),
+    // A panel that lists full keyspaces is empty in a healthy run, but its series must exist.
+    targets.map(({ expr }) => substitute(expr.replace(/ == 1$/, ''), VARIABLES)),
   );
   const empty: string[] = [];
   for (const query of [...ofPanels, ...Object.values(PLOTS)]) {
