@@ -1,4 +1,4 @@
-// Lets followers serve linearizable reads, with one call to each leader's store for all shards
+// Lets followers serve linearizable reads, with calls to the leaders' stores that many shards share
 // (ADR 0069):
 //
 // 1. The follower sends its term, after the reads have arrived.
@@ -16,7 +16,7 @@ import { replicaById } from '../../shard/model/shard-meta.ts';
 import type { Reader } from '../../shard/pending-reads.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type { StoreContext } from '../store-context.ts';
-import { NO_INDEX, type ReadIndexPeers } from './read-indexes.ts';
+import { isQuorum, NO_INDEX, type ReadIndexPeers } from './read-indexes.ts';
 
 export interface FollowerReadsOptions
   extends Pick<StoreContext, 'clock' | 'observer' | 'enqueue' | 'failed'> {
@@ -31,6 +31,11 @@ interface Group {
   readonly followsCommits: boolean;
   readonly sentAt: number;
   timer?: Timer;
+}
+
+interface Call {
+  readonly storeId: StoreId;
+  readonly groups: Group[];
 }
 
 /** Less than the timeout of the router's first attempt, so that a failover is not delayed. */
@@ -86,20 +91,24 @@ export class FollowerReads {
     const queued = this.#queued;
     this.#queued = new Map();
     const sentAt = clock.now();
-    const calls = new Map<StoreId, Group[]>();
+    const calls = new Map<StoreId | string, Call>();
     for (const [replica, readers] of queued) {
       const followsCommits = readers.some((reader) => reader.followsCommits === true);
       const group = { replica, term: replica.term, readers, followsCommits, sentAt };
       this.#groups.add(group);
       const leader = this.mayServe(replica) ? replicaById(replica.meta, replica.leader) : undefined;
-      if (leader === undefined) this.#end(group, 'forwarded');
-      else if (calls.has(leader.storeId)) calls.get(leader.storeId)?.push(group);
-      else calls.set(leader.storeId, [group]);
+      if (leader === undefined) {
+        this.#end(group, 'forwarded');
+        continue;
+      }
+      const key = callKeyOf(replica, leader.storeId);
+      if (calls.has(key)) calls.get(key)?.groups.push(group);
+      else calls.set(key, { storeId: leader.storeId, groups: [group] });
     }
-    for (const [storeId, groups] of calls) this.#ask(storeId, groups).catch(failed);
+    for (const call of calls.values()) this.#ask(call).catch(failed);
   }
 
-  async #ask(storeId: StoreId, groups: readonly Group[]): Promise<void> {
+  async #ask({ storeId, groups }: Call): Promise<void> {
     const { clock, peers } = this.#options;
     const query = {
       shardIds: groups.map(({ replica }) => replica.shardId),
@@ -168,4 +177,11 @@ export class FollowerReads {
       else reader.reject(error);
     }
   }
+}
+
+/** A response waits for its slowest row, so only shards that need the same stores share a call. */
+function callKeyOf({ meta, replicaId }: Replica, leaderStoreId: StoreId): StoreId | string {
+  if (isQuorum(meta, replicaId)) return leaderStoreId;
+  const voters = meta.replicas.filter(({ role }) => role === 'voter');
+  return `${leaderStoreId}:${voters.map(({ storeId }) => storeId).sort((a, b) => a - b)}`;
 }

@@ -59,7 +59,7 @@ function commitIn(leader: Replica, term: Term): LogIndex {
 }
 
 /** True if the leader and this follower are a majority of the voters. */
-function isQuorum(meta: ShardMeta, followerId: ReplicaId): boolean {
+export function isQuorum(meta: ShardMeta, followerId: ReplicaId): boolean {
   const voters = meta.replicas.filter(({ role }) => role === 'voter');
   return voters.length <= 3 && replicaById(meta, followerId)?.role === 'voter';
 }
