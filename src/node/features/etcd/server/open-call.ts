@@ -56,7 +56,6 @@ const AUTHORITY = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
 export class CallOpener {
   readonly #options: CallOpenerOptions;
   readonly #connections = new WeakMap<EtcdSocket, Connection>();
-  /** The calls of one gRPC connection share their headers while those are the same. */
   readonly #opened = new WeakMap<Headers, { credential: Credential; opened: OpenedCall }>();
 
   constructor(options: CallOpenerOptions) {
@@ -103,17 +102,18 @@ export class CallOpener {
     return (headers[KEYSPACE_HEADER] ?? keyspaceOfHost(hostOf(headers))) !== undefined;
   }
 
-  /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
-  open(request: IncomingRequest): OpenedCall {
+  /** Like `open`, for gRPC, where the calls of a connection share headers that repeat. */
+  openCached(request: IncomingRequest): OpenedCall {
     const { headers, credential } = request;
     const known = this.#opened.get(headers);
     if (known?.credential === credential) return known.opened;
-    const opened = this.#describe(request);
+    const opened = this.open(request);
     this.#opened.set(headers, { credential, opened });
     return opened;
   }
 
-  #describe({ socket, headers, credential }: IncomingRequest): OpenedCall {
+  /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
+  open({ socket, headers, credential }: IncomingRequest): OpenedCall {
     const { scheme, address, checkToken, rejectExposed } = this.#connectionOf(socket);
     const host = hostOf(headers);
     const keyspace = this.keyspaceOf(socket, headers);
