@@ -85,8 +85,9 @@ function valuesOf(field: DescField): fc.Arbitrary<unknown> {
       return fc.array(items ?? enums ?? scalars(scalar), { maxLength: 2 });
     }
     case 'map':
-      // Our codecs make a list of such a map, which merges differently. The health tests cover it.
-      if (field.mapKind === 'message') return fc.constant({});
+      // Few keys, so that merged maps share some. None is empty, because only we would omit that.
+      if (field.mapKind === 'message')
+        return fc.dictionary(fc.constantFrom('a', 'b', 'c'), messagesOf(field.message));
       // The other implementation does not take the key `__proto__`.
       return fc.dictionary(fc.stringMatching(/^[a-z]{0,3}$/), fc.string(), { maxKeys: 3 });
   }
@@ -144,10 +145,25 @@ function plainValue(field: DescField, value: unknown): unknown {
   if (isBig(field)) return value === undefined ? value : BigInt(value as string);
   if (isEncoded(field)) return new Uint8Array();
   if (typeof value === 'bigint') return Number(value);
-  if (field.fieldKind === 'map') return field.mapKind === 'message' ? [] : { ...(value as object) };
+  if (field.fieldKind === 'map') {
+    if (field.mapKind !== 'message') return { ...(value as object) };
+    const entries = Object.entries(value as Record<string, Message>);
+    return entries.map(([key, one]) => ({ key, value: plain(field.message, one) }));
+  }
   if (Array.isArray(value)) return value.map((item) => plainValue(field, item));
   if (field.message === undefined || value === undefined) return value;
   return plain(field.message, value as Message);
+}
+
+/** Our codecs make a list of a map of messages, and so keep the entries that later ones replace. */
+function withoutReplaced(schema: DescMessage, decoded: unknown): unknown {
+  const message = decoded as Record<string, { readonly key: string }[]>;
+  for (const field of schema.fields) {
+    if (field.fieldKind !== 'map' || field.mapKind !== 'message') continue;
+    const byKey = new Map(message[field.localName]?.map((entry) => [entry.key, entry]));
+    message[field.localName] = [...byKey.values()];
+  }
+  return message;
 }
 
 describe('generated codecs', () => {
@@ -163,7 +179,8 @@ describe('generated codecs', () => {
         assert.equal(written.length, bytes.length);
         // Of a message that comes twice, the second adds to the first.
         const both = Uint8Array.from([...bytes, ...toBinary(schema, other)]);
-        assert.deepEqual(codec.decode(both), plain(schema, fromBinary(schema, both)));
+        const merged = withoutReplaced(schema, codec.decode(both));
+        assert.deepEqual(merged, plain(schema, fromBinary(schema, both)));
       };
       fc.assert(fc.property(messagesOf(schema), messagesOf(schema), check), { numRuns: RUNS });
     });
