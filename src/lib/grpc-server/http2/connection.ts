@@ -21,7 +21,7 @@ import {
   UINT31_MAX,
 } from './protocol.ts';
 import { ReceiveWindow, WINDOW_BYTES } from './receive-window.ts';
-import { isRegularField, RequestReader } from './request-headers.ts';
+import { isRegularField, RequestParser } from './request-headers.ts';
 import { Sender } from './sender.ts';
 import { encodeSettings, readSettings, windowTooLarge } from './settings.ts';
 import { Stream } from './stream.ts';
@@ -50,7 +50,7 @@ export class Connection {
   readonly #options: ConnectionOptions;
   readonly #reader = new FrameReader((frame) => this.#onFrame(frame));
   readonly #blocks = new HeaderBlocks();
-  readonly #requests = new RequestReader();
+  readonly #requests = new RequestParser();
   readonly #window = new ReceiveWindow();
   readonly #guard = new FloodGuard();
   readonly #sender: Sender;

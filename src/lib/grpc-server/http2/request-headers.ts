@@ -34,7 +34,7 @@ const RECENT_MAX = 4;
 const RECENT_BYTES_MAX = 2048;
 
 /** One for each connection. It checks and converts a list of headers once, if that repeats. */
-export class RequestReader {
+export class RequestParser {
   /** The newest first. */
   readonly #recent: { readonly fields: readonly Field[]; readonly headers: Headers }[] = [];
 
