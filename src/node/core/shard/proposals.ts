@@ -175,6 +175,8 @@ export class Proposals {
 
   expire(now: number): void {
     this.#expireQueue(now);
+    // Most ticks find no writer, and need no copy of the entries.
+    if (this.#writersInLog === 0) return;
     const text = 'Write was not committed before its deadline';
     for (const [index, entry] of this.#inLog.entries()) {
       const late = entry.writers.filter(({ waiter }) => waiter.deadline <= now);
