@@ -51,9 +51,9 @@ export interface KvServiceOptions {
 export interface KvServiceHandle {
   /**
    * Reports NOT_SERVING, ends the watches, sends GOAWAY, and waits up to `closeGraceMs` for the
-   * calls in flight. The owner of the server closes the server itself.
+   * calls in flight, also those of `otherServices`. It does not close the server.
    */
-  close(): Promise<void>;
+  close(otherServices?: readonly string[]): Promise<void>;
 }
 
 type Serve = (admitted: AdmittedCall, credential: Credential) => void;
@@ -74,12 +74,12 @@ export function addKvService(server: GrpcServer, options: KvServiceOptions): KvS
   health.report(admin.health().isReady);
   const timer = every(clock, HEALTH_INTERVAL_MS, () => health.report(admin.health().isReady));
   return {
-    close: async () => {
+    close: async (otherServices = []) => {
       timer.cancel();
       health.report(false);
       admission.endWatchers();
       // GOAWAY tells clients which calls were not accepted, so they can retry those elsewhere.
-      const finished = server.finish(new Set([KV.typeName]));
+      const finished = server.finish(new Set([KV.typeName, ...otherServices]));
       await waitAtMost(finished, { clock, timeoutMs: limits.closeGraceMs });
     },
   };
