@@ -1,6 +1,7 @@
 // Upgrades a cluster from an earlier release to this one, node by node, while the client libraries
-// of both releases write and read. No call may fail, and no value may be lost. The argument is the
-// commit of that release (docs/compatibility.md lists them):
+// of both releases write and read. No call may fail, and no value may be lost. If the release has
+// keyspaces, etcd and native gRPC clients run too. The argument is the commit of that release
+// (docs/compatibility.md lists them):
 //
 //   node test/compatibility/formats/rolling-upgrade.ts c3fd86d8
 
@@ -11,11 +12,15 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Client, connect } from '../../../src/client/connect.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { isObject } from '../../../src/lib/kernel/json-reader.ts';
 import { readShards } from '../../harness/cluster-views.ts';
 import { collect } from '../../harness/collect.ts';
+import { callJson } from '../../harness/http-calls.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { extractSource } from '../../harness/release-source.ts';
 import { until } from '../../harness/until.ts';
+import { GrpcLoad } from './grpc-load.ts';
 import { KeyspaceLoad } from './keyspace-load.ts';
 
 const NODES = [0, 1, 2];
@@ -87,6 +92,7 @@ const earlier: { connect: typeof connect } = await import(
 const flags = ['--shard-capacity', '512KiB'];
 const nodes = await PlainNodes.prepare({ nodes: NODES.length, flags });
 const load = new Load();
+let grpc: GrpcLoad | undefined;
 try {
   for (const index of NODES) nodes.startRelease(resolve(checkout, 'src/node/main.ts'), index);
   await nodes.untilReady(NODES, PATIENCE_MS);
@@ -95,14 +101,16 @@ try {
   for (const client of clients) load.add(client);
   const hasKeyspaces = existsSync(resolve(checkout, 'proto/etcd'));
   const tenant = hasKeyspaces ? await KeyspaceLoad.create(nodes.url(0)) : undefined;
-  const withTenantAt = (index: number, work: Promise<void>): Promise<void> =>
+  grpc = hasKeyspaces ? await GrpcLoad.start(nodes.urls()) : undefined;
+  const pass = (stage: string) => Promise.all([load.pass(stage), grpc?.pass(stage)]);
+  const withTenantAt = (index: number, work: Promise<unknown>): Promise<unknown> =>
     tenant?.during(nodes.url(index % NODES.length), work) ?? work;
   const upgrade = async (index: number): Promise<void> => {
     await nodes.stop(index);
     await nodes.start(index);
     await nodes.untilReady(NODES, PATIENCE_MS);
   };
-  await withTenantAt(0, load.pass('Before the upgrade'));
+  await withTenantAt(0, pass('Before the upgrade'));
   for (const index of NODES) {
     // A call that the earlier release lacks must wait for the last node.
     if (!('increment' in clients[1])) {
@@ -110,12 +118,21 @@ try {
         code: 'UNSUPPORTED',
       });
     }
-    await withTenantAt(index + 1, upgrade(index));
-    await withTenantAt(index, load.pass(`node${index} is upgraded`));
+    await withTenantAt(
+      index + 1,
+      grpc?.whileRestarting(index, () => upgrade(index)) ?? upgrade(index),
+    );
+    await withTenantAt(index, pass(`node${index} is upgraded`));
   }
+  await until({ what: 'the newest cluster version', withinMs: PATIENCE_MS }, async () => {
+    const cluster = await callJson(`${nodes.url(0)}/v1/cluster`);
+    const isRaised = isObject(cluster) && cluster['clusterVersion'] === SUPPORTED_CLUSTER_VERSION;
+    return isRaised ? '' : JSON.stringify(cluster);
+  });
   assert.equal((await clients[0].increment('counter')).value, 1n);
-  await withTenantAt(0, load.pass('The cluster version is raised'));
+  await withTenantAt(0, pass('The cluster version is raised'));
   if (tenant) console.log(`A keyspace has served ${tenant.steps} lists and updates meanwhile.`);
+  await grpc?.finish();
   await load.stop();
   assert.deepEqual(load.failures, []);
   for (const [key, value] of load.values) assert.equal((await clients[0].get(key))?.text, value);
@@ -123,6 +140,7 @@ try {
   console.log(`All ${load.values.size} keys in ${shards.length} shards have their last value.`);
   await Promise.all(clients.map((client) => client.close()));
 } finally {
+  grpc?.close();
   await load.stop();
   await nodes.close();
 }
