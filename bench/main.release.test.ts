@@ -17,6 +17,7 @@ import { makeDirectory, removeDirectory } from '../test/harness/temporary-direct
 import { until } from '../test/harness/until.ts';
 
 const GO = findProgram('go');
+const KUBE = findProgram('kube');
 const BENCH = fileURLToPath(new URL('main.ts', import.meta.url));
 const SMALL = [
   '--keys',
@@ -118,6 +119,16 @@ describe('npm run bench', { timeout: 1_800_000 }, () => {
       assert.deepEqual([failures, lostLeases], [0, 0], text);
       for (const figure of Object.values(figures)) assert.ok(Number(figure) > 0, text);
     }
+  });
+
+  test('measures both systems under kube-apiserver', { skip: GO.skip || KUBE.skip }, async () => {
+    const options = '--kubernetes --keys 100 --clients 8 --rounds 1 --output json'.split(' ');
+    const rounds = objectsIn(await reportOf(startProgram([BENCH, ...options])), 'kubernetes');
+    assert.deepEqual(
+      rounds.map(({ system }) => system),
+      ['MatrixKV', 'etcd'],
+    );
+    for (const { processorSeconds } of rounds) assert.ok(Number(processorSeconds) > 0);
   });
 
   test('measures the recovery time of a cluster', async () => {

@@ -61,12 +61,13 @@ const SPECIAL_MODES = [
   'counter',
   'keyspaces',
   'tenants',
+  'kubernetes',
   'scale-out',
   'adapt',
   'scenarios',
 ] as const;
 /** The defaults that differ between modes. */
-const DEFAULTS = { seconds: '1.5', data: '1GB', shards: '1', keys: '10000' };
+const DEFAULTS = { seconds: '1.5', data: '1GB', shards: '1', keys: '10000', clients: '1,64,256' };
 const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULTS>>> = {
   backup: { data: '500MB', shards: '1000' },
   grow: { seconds: '5', data: '100MB,1GB,4GB' },
@@ -75,6 +76,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   counter: { seconds: '5' },
   keyspaces: { data: '1GiB' },
   tenants: { seconds: '30', keys: '90000' },
+  kubernetes: { keys: '300', clients: '1,16' },
   'scale-out': { seconds: '2' },
   adapt: { seconds: '10' },
 };
@@ -119,6 +121,8 @@ Use an idle machine: check the load average that the benchmark prints first.
                                               restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
   npm run bench -- --tenants [--size N]       30 (or N) idle control planes as keyspaces of one cluster, and as one etcd each; and a
                                               quiet tenant beside one that saturates its keyspace. Needs Go and Linux. About 20 minutes
+  npm run bench -- --kubernetes [options]     CPU time of a keyspace and of etcd under a real kube-apiserver, whose 1 and 16 --clients
+                                              write, list and watch 300 ConfigMaps (--keys). Needs Go, Linux and .ci/install's kube
   npm run bench -- --scale-out                CPU time per get and put at the busiest of 3, 6 and 12 nodes, and the capacity that
                                               it projects. Needs Linux. About 3 minutes (--quick: 3 and 6 nodes)
   npm run bench -- --adapt                    how three saturated nodes with CPU quotas use three more, and merge their shards
@@ -239,7 +243,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --tenants, --scale-out, --adapt and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --tenants, --kubernetes, --scale-out, --adapt and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -307,6 +311,7 @@ function parse(argv: readonly string[]) {
       prophet: { type: 'boolean', default: false },
       keyspaces: { type: 'boolean', default: false },
       tenants: { type: 'boolean', default: false },
+      kubernetes: { type: 'boolean', default: false },
       'scale-out': { type: 'boolean', default: false },
       adapt: { type: 'boolean', default: false },
       counter: { type: 'boolean', default: false },
@@ -317,7 +322,7 @@ function parse(argv: readonly string[]) {
       data: { type: 'string' },
       workloads: { type: 'string' },
       values: { type: 'string' },
-      clients: { type: 'string', default: '1,64,256' },
+      clients: { type: 'string' },
       keys: { type: 'string' },
       rounds: { type: 'string' },
       seconds: { type: 'string' },
@@ -343,7 +348,7 @@ function readGrid(
       readWorkload(name, usable),
     ),
     valueBytes: listOf(sizes).map(readValueSize),
-    clients: listOf(values.clients).map((text) =>
+    clients: listOf(values.clients ?? defaultsOf(mode).clients).map((text) =>
       readNumber('clients', text, { min: 1, max: CLIENTS_MAX }),
     ),
     keys: readNumber('keys', values.keys ?? defaultsOf(mode).keys, {

@@ -19,6 +19,7 @@ import { measureGrowth } from './grow/growth.ts';
 import { formatGrowth } from './grow/growth-table.ts';
 import { measureKeyspaces } from './keyspaces/keyspace-run.ts';
 import { formatKeyspaces } from './keyspaces/keyspace-table.ts';
+import { findKube, formatKubernetes, measureKubernetes } from './kubernetes/kubernetes-run.ts';
 import { measureProphet } from './prophet/prophet-load.ts';
 import { formatProphetLoads } from './prophet/prophet-table.ts';
 import { measureQueue } from './queue/queue-run.ts';
@@ -85,6 +86,13 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
         const tenants = await measureTenants(options.tenants, { etcd, stop });
         return findingsOf(formatTenants(options.tenants, tenants), { tenants }, [MATRIXKV, etcd]);
       });
+    case 'kubernetes': {
+      const kube = findKube();
+      return await withEtcd({ stop }, async (etcd) => {
+        const kubernetes = await measureKubernetes(options.comparison, { kube, etcd, stop });
+        return findingsOf(formatKubernetes(kubernetes), { kubernetes }, [MATRIXKV, etcd]);
+      });
+    }
     case 'scale-out': {
       const slices = await measureScaleOut(options.scaleOut, stop);
       return findingsOf(formatScaleOut(slices), { slices });

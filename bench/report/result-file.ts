@@ -7,6 +7,7 @@ import type { Measurement } from '../modes/compare/comparison.ts';
 import type { CounterRound } from '../modes/counter/counter-run.ts';
 import type { GrowthStage } from '../modes/grow/growth.ts';
 import type { KeyspaceCosts } from '../modes/keyspaces/keyspace-run.ts';
+import type { KubernetesRound } from '../modes/kubernetes/kubernetes-run.ts';
 import type { ProphetLoad } from '../modes/prophet/prophet-load.ts';
 import type { QueueStage } from '../modes/queue/queue-run.ts';
 import type { Recovery } from '../modes/recover/recovery.ts';
@@ -34,6 +35,7 @@ export interface Result {
   readonly counter?: readonly CounterRound[];
   readonly keyspaces?: KeyspaceCosts;
   readonly tenants?: TenantCosts;
+  readonly kubernetes?: readonly KubernetesRound[];
   readonly slices?: readonly Slice[];
   readonly adaptation?: Adaptation;
   readonly prophetLoads?: readonly ProphetLoad[];
