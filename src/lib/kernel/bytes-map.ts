@@ -53,13 +53,7 @@ export class BytesMap<Value> {
   }
 
   /** In insertion order, except that entries with a hash collision come last. */
-  *values(): Generator<Value> {
-    for (const { value } of this.#byHash.values()) yield value;
-    yield* this.#others.values();
-  }
-
-  /** The same as `values`, without the cost of a generator. */
-  toArray(): Value[] {
+  values(): Value[] {
     const values: Value[] = [];
     for (const entry of this.#byHash.values()) values.push(entry.value);
     for (const value of this.#others.values()) values.push(value);

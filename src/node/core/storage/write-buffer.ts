@@ -66,7 +66,7 @@ export class WriteBuffer {
 
   /** The last write of each key. */
   operations(): WriteOperation[] {
-    return this.#indexed().toArray();
+    return this.#indexed().values();
   }
 
   /** The same in key order. Copy the map to keep it, because the next call updates it. */

@@ -140,7 +140,7 @@ export class SessionTable {
 
   /** The table for a merge. Beyond the size limit, the lowest ids count as evicted. */
   handOver(records: RecordReader): SessionHandover {
-    const all = [...this.#loaded().sessions.values()];
+    const all = this.#loaded().sessions.values();
     const sessions: StoredSession[] = [];
     let bytes = 0;
     for (const session of all.sort((a, b) => compareBytes(b.clientId, a.clientId))) {
@@ -165,7 +165,7 @@ export class SessionTable {
       sessions.set(clientId, session);
       dirty.add(session);
     }
-    for (const session of [...sessions.values()]) {
+    for (const session of sessions.values()) {
       const isBelowFloor = compareBytes(session.clientId, other.floor) <= 0;
       if (isBelowFloor && !theirs.has(toMapKey(session.clientId))) this.#evict(session);
     }
@@ -177,7 +177,7 @@ export class SessionTable {
   unload(): void {
     if (this.#table === undefined || this.#table.dirty.size + this.#table.evicted.length > 0)
       return;
-    this.#unloadTo([...this.#table.sessions.values()]);
+    this.#unloadTo(this.#table.sessions.values());
   }
 
   /** Replaces the table with the stored records, which are in key order. */

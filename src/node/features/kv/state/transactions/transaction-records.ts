@@ -87,7 +87,7 @@ export class TransactionRecords<Value extends { readonly transaction: Transactio
 
   /** The order depends on when the replica was loaded, so it must not affect the state. */
   all(): readonly Value[] {
-    return Array.from(this.#held.values(), ({ value }) => value);
+    return this.#held.values().map(({ value }) => value);
   }
 
   get(transaction: Transaction): Value | undefined {
