@@ -1,5 +1,5 @@
 // Timers for timeouts that are set by the thousand and nearly always cancelled. Timers that are due
-// at about the same time share one clock timer, and may fire a few milliseconds early.
+// at about the same time share one clock timer, and may fire up to `earlyMsMax` early.
 
 import type { Clock, Timer } from '../kernel/clock.ts';
 
@@ -7,16 +7,18 @@ export const EARLY_MS_MAX = 5;
 
 export class SharedTimers implements Pick<Clock, 'after'> {
   readonly #clock: Clock;
+  readonly #earlyMsMax: number;
   #latest: Group | undefined;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, earlyMsMax: number = EARLY_MS_MAX) {
     this.#clock = clock;
+    this.#earlyMsMax = earlyMsMax;
   }
 
   after(delayMs: number, callback: () => void): Timer {
     const dueAt = this.#clock.now() + delayMs;
     let group = this.#latest;
-    if (group?.takes(dueAt) !== true) {
+    if (group?.takes(dueAt, this.#earlyMsMax) !== true) {
       group = new Group(this.#clock, delayMs);
       this.#latest = group;
     }
@@ -36,8 +38,8 @@ class Group {
     this.#timer = clock.after(delayMs, () => this.#fire());
   }
 
-  takes(dueAt: number): boolean {
-    return !this.#isOver && dueAt >= this.#dueAt && dueAt <= this.#dueAt + EARLY_MS_MAX;
+  takes(dueAt: number, earlyMsMax: number): boolean {
+    return !this.#isOver && dueAt >= this.#dueAt && dueAt <= this.#dueAt + earlyMsMax;
   }
 
   add(callback: () => void): Timer {

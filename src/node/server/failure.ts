@@ -7,7 +7,7 @@ import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 
 /** Extra time after the deadline for the service to report the outcome. */
-const GRACE_MS = 500;
+export const GRACE_MS = 500;
 
 export interface FailureOptions {
   readonly clock: Clock;
@@ -50,7 +50,7 @@ export function withinDeadline<T>(work: Promise<T>, options: DeadlineOptions): P
   const { clock, timeoutMs, outcome, giveUp } = options;
   return new Promise((resolve, reject) => {
     const timer = clock.after(timeoutMs + GRACE_MS, () => {
-      reject(new MatrixError('TIMEOUT', `No response within ${timeoutMs} ms`, { outcome }));
+      reject(noResponse(timeoutMs, outcome));
       giveUp();
     });
     work.then(
@@ -64,6 +64,10 @@ export function withinDeadline<T>(work: Promise<T>, options: DeadlineOptions): P
       },
     );
   });
+}
+
+export function noResponse(timeoutMs: number, outcome: Outcome): MatrixError {
+  return new MatrixError('TIMEOUT', `No response within ${timeoutMs} ms`, { outcome });
 }
 
 /** Waits for the work of a shutdown, but no longer than the timeout. */

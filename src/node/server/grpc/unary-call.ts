@@ -2,13 +2,13 @@
 // the response or the error, and counts the call.
 
 import type { Credential } from '../../../lib/auth/credential.ts';
-import { OK } from '../../../lib/grpc-server/status.ts';
-import type { Clock } from '../../../lib/kernel/clock.ts';
+import { OK, type Status } from '../../../lib/grpc-server/status.ts';
+import type { Clock, Timer } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { SharedTimers } from '../../../lib/retry/shared-timers.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
-import { withinDeadline } from '../failure.ts';
+import { GRACE_MS, noResponse } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 import { codeOfResult, type RequestCode } from '../request-metrics.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
@@ -32,79 +32,128 @@ export interface RunningCall {
   readonly abort: AbortController;
 }
 
-export class UnaryCalls {
-  readonly #clock: Clock;
-  readonly #timers: SharedTimers;
-  readonly #limits: ServerLimits;
+interface Ports {
+  readonly clock: Clock;
+  readonly timers: SharedTimers;
+  readonly limits: ServerLimits;
+}
 
-  constructor({ clock, limits }: { readonly clock: Clock; readonly limits: ServerLimits }) {
-    this.#clock = clock;
-    this.#timers = new SharedTimers(clock);
-    this.#limits = limits;
+export class UnaryCalls {
+  readonly #ports: Ports;
+
+  constructor({ clock, limits }: Omit<Ports, 'timers'>) {
+    this.#ports = { clock, limits, timers: new SharedTimers(clock, GRACE_MS / 10) };
   }
 
   serve(unary: UnaryCall): void {
-    receiveRequest(unary, (request, ticket) => void this.#perform(unary, request, ticket));
+    receiveRequest(unary, (request, ticket) =>
+      new Execution(unary, this.#ports, { request, ticket }).run(),
+    );
+  }
+}
+
+/**
+ * A call from its request to its status. It is a class, because the frames and promises of async
+ * functions take several times the memory, and minor GCs copy all that a waiting call holds.
+ */
+class Execution implements RunningCall {
+  readonly writer: ResponseWriter;
+  readonly ticket: Ticket;
+  readonly abort = new AbortController();
+  readonly #unary: UnaryCall;
+  readonly #ports: Ports;
+  readonly #request: Uint8Array;
+  readonly #startedAt: number;
+  /** The safety net of `withinDeadline`. */
+  #timer: Timer | undefined;
+  #hasEnded = false;
+
+  constructor(
+    unary: UnaryCall,
+    ports: Ports,
+    { request, ticket }: { readonly request: Uint8Array; readonly ticket: Ticket },
+  ) {
+    this.writer = new ResponseWriter(unary.call, unary.account);
+    this.ticket = ticket;
+    this.#unary = unary;
+    this.#ports = ports;
+    this.#request = request;
+    this.#startedAt = ports.clock.now();
+    unary.call.onCancel = this.abort.abort.bind(this.abort, DISCONNECTED);
   }
 
-  /** Never rejects. */
-  async #perform(unary: UnaryCall, request: Uint8Array, ticket: Ticket): Promise<void> {
-    const { call, account, meter } = unary;
-    const startedAt = this.#clock.now();
-    const abort = new AbortController();
-    const running = { writer: new ResponseWriter(call, account), ticket, abort };
-    call.onCancel = abort.abort.bind(abort, DISCONNECTED);
-    let code: RequestCode;
-    let sentBytes: number;
+  run(): void {
+    const { clock, timers, limits } = this.#ports;
+    const { call, credential } = this.#unary;
+    const { ticket, abort } = this;
+    const timeoutMs = bounded(call.timeLeftMs, limits);
+    const deadline = clock.now() + timeoutMs;
+    const context = { deadline, signal: abort.signal, budget: ticket.reads, ticket, credential };
+    this.#timer = timers.after(timeoutMs + GRACE_MS, this.#giveUp.bind(this, timeoutMs));
     try {
-      const response = await this.#run(unary, request, running);
-      const sent = unary.send(response, running);
-      sentBytes = typeof sent === 'number' ? sent : await sent;
-      code = codeOfResult(response);
-      call.end(OK);
+      const response = this.#unary.run(this.#request, context);
+      response.then(this.#respond.bind(this), this.#retryOrFail.bind(this));
     } catch (error) {
-      const failure = failureOf(error, unary);
-      sentBytes = failure.status.details.length;
-      code = failure.code;
-      call.end(failure.status);
+      this.#fail(error);
     }
-    call.onCancel = undefined;
-    ticket.release();
-    const elapsedMs = this.#clock.now() - startedAt;
-    meter.finished({ code, elapsedMs, receivedBytes: request.length, sentBytes });
+  }
+
+  #respond(response: object): void {
+    if (this.#hasEnded) return;
+    this.#timer?.cancel();
+    const code = codeOfResult(response);
+    let sent: number | Promise<number>;
+    try {
+      sent = this.#unary.send(response, this);
+    } catch (error) {
+      this.#fail(error);
+      return;
+    }
+    if (typeof sent === 'number') this.#end(OK, code, sent);
+    else sent.then((bytes) => this.#end(OK, code, bytes), this.#fail.bind(this));
   }
 
   /**
    * Retries a read that hit the node's own timeout while it waited for memory in a moving queue. A
    * client that keeps reading its responses can therefore wait until its own deadline.
    */
-  #run(unary: UnaryCall, request: Uint8Array, running: RunningCall): Promise<object> {
-    const { call, credential, isWrite } = unary;
-    const { ticket, abort } = running;
-    const { signal } = abort;
-    const timeoutMs = this.#bounded(call.timeLeftMs);
-    const deadline = this.#clock.now() + timeoutMs;
-    const context = { deadline, signal, budget: ticket.reads, ticket, credential };
-    return withinDeadline(unary.run(request, context), {
-      clock: this.#timers,
-      timeoutMs,
-      outcome: isWrite ? 'unknown' : 'not-applied',
-      giveUp: () => abort.abort(),
-    }).catch((error: unknown) => {
-      // A transaction of etcd is a write that also waits for memory.
-      const isLate =
-        error instanceof MatrixError &&
-        error.retry === 'later' &&
-        (!isWrite || error.outcome === 'not-applied');
-      const isWanted = !signal.aborted && call.timeLeftMs > 0;
-      if (!isLate || !isWanted || ticket.reads?.wasQueueMoving !== true) throw error;
-      return this.#run(unary, request, running);
-    });
+  #retryOrFail(error: unknown): void {
+    if (this.#hasEnded) return;
+    this.#timer?.cancel();
+    const { call, isWrite } = this.#unary;
+    // A transaction of etcd is a write that also waits for memory.
+    const isLate =
+      error instanceof MatrixError &&
+      error.retry === 'later' &&
+      (!isWrite || error.outcome === 'not-applied');
+    const isWanted = !this.abort.signal.aborted && call.timeLeftMs > 0;
+    if (isLate && isWanted && this.ticket.reads?.wasQueueMoving === true) this.run();
+    else this.#fail(error);
   }
 
-  #bounded(timeoutMs: number): number {
-    const { timeoutDefaultMs, timeoutMaxMs } = this.#limits;
-    if (!Number.isFinite(timeoutMs)) return timeoutDefaultMs;
-    return Math.max(0, Math.min(timeoutMs, timeoutMaxMs));
+  #giveUp(timeoutMs: number): void {
+    this.abort.abort();
+    this.#fail(noResponse(timeoutMs, this.#unary.isWrite ? 'unknown' : 'not-applied'));
   }
+
+  #fail(error: unknown): void {
+    this.#timer?.cancel();
+    const { status, code } = failureOf(error, this.#unary);
+    this.#end(status, code, status.details.length);
+  }
+
+  #end(status: Status, code: RequestCode, sentBytes: number): void {
+    const { call, meter } = this.#unary;
+    this.#hasEnded = true;
+    call.end(status);
+    call.onCancel = undefined;
+    this.ticket.release();
+    const elapsedMs = this.#ports.clock.now() - this.#startedAt;
+    meter.finished({ code, elapsedMs, receivedBytes: this.#request.length, sentBytes });
+  }
+}
+
+function bounded(timeoutMs: number, { timeoutDefaultMs, timeoutMaxMs }: ServerLimits): number {
+  if (!Number.isFinite(timeoutMs)) return timeoutDefaultMs;
+  return Math.max(0, Math.min(timeoutMs, timeoutMaxMs));
 }
