@@ -55,7 +55,9 @@ export class FairQueue {
     if (!this.#waiting.take(keyspace, 1))
       return Promise.reject(new MatrixError('OVERLOADED', 'Too many calls are waiting'));
     const leave = (): void => this.#waiting.release(keyspace, 1);
-    return tenant.run(call, work, weight).finally(leave);
+    const result = tenant.run(call, work, weight);
+    result.then(leave, leave);
+    return result;
   }
 
   #add(keyspace: string): DeadlineQueue {

@@ -149,11 +149,6 @@ export class WriteGroups {
 
 /** True if the request alone bounds the cost at the leader, whatever the keyspace holds. */
 export function hasBoundedCost({ compare, success, failure }: Transaction): boolean {
-  const isBounded = ({ case: type, value }: Operation): boolean => {
-    if (type === 'requestPut') return !value.ignoreValue;
-    // The keys of a range are read by a call of their own.
-    return type === 'requestDeleteRange' ? value.rangeEnd.length === 0 : type === 'requestRange';
-  };
   return (
     compare.every(
       (one) => one.rangeEnd.length === 0 && one.target !== Compare_CompareTarget.VALUE,
@@ -161,4 +156,10 @@ export function hasBoundedCost({ compare, success, failure }: Transaction): bool
     success.every(isBounded) &&
     failure.every(isBounded)
   );
+}
+
+export function isBounded({ case: type, value }: Operation): boolean {
+  if (type === 'requestPut') return !value.ignoreValue;
+  // The keys of a range are read by a call of their own.
+  return type === 'requestDeleteRange' ? value.rangeEnd.length === 0 : type === 'requestRange';
 }
