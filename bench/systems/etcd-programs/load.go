@@ -114,14 +114,20 @@ func (l *load) fill() error {
 func (l *load) measure() loadResult {
 	ctx, cancel := context.WithCancel(context.Background())
 	results := make([]loadResult, len(l.stores))
-	var workers sync.WaitGroup
+	var workers, warmers sync.WaitGroup
 	for number := range results {
-		workers.Go(func() { results[number] = l.work(ctx, number) })
+		group := &workers
+		if number >= l.plan.Clients {
+			group = &warmers
+		}
+		group.Go(func() { results[number] = l.work(ctx, number) })
 	}
 	time.Sleep(milliseconds(l.plan.WarmupMs))
+	l.hasBegun.Store(true)
+	// The last pages that the extra clients list would take much of the measurement.
+	warmers.Wait()
 	fmt.Println("measuring")
 	cpuBefore, begin := cpuSeconds(), time.Now()
-	l.hasBegun.Store(true)
 	l.isCounting.Store(true)
 	time.Sleep(milliseconds(l.plan.MeasureMs))
 	l.isCounting.Store(false)
