@@ -33,7 +33,7 @@ const WARMUP_MS = 1_500;
  * JIT compilers need a longer warm-up. Newly started members first run under load for this long, or
  * for the duration of six measurements if that is shorter.
  */
-const FIRST_LOAD_MS_MAX = 10_000;
+const FIRST_LOAD_MS_MAX = 30_000;
 const FIRST_LOAD_CLIENTS = 64;
 
 export async function compare(
