@@ -96,6 +96,23 @@ test('a lone write reaches a local leader before the event loop turns', async (t
   }
 });
 
+test('a keyspace has more light writes in flight, unless it has a neighbor', async (t) => {
+  await create('neighbor');
+  const groups = watchGroups(t);
+  const firstGroupOf = async (valueBytes: number) => {
+    const before = groups().length;
+    const request = { key: utf8('many'), value: new Uint8Array(valueBytes) };
+    await cluster.settle(
+      Promise.all(Array.from({ length: 600 }, () => begin(KV.methods.put, request))),
+    );
+    // The first write leaves alone.
+    return 1 + (groups()[before] ?? 0);
+  };
+  assert.deepEqual([await firstGroupOf(100), await firstGroupOf(5000)], [512, 128]);
+  await put('near', '', { keyspace: 'neighbor' });
+  assert.equal(await firstGroupOf(100), 32);
+});
+
 test('large and costly writes are sent alone', async (t) => {
   const groups = watchGroups(t);
   const range = { key: utf8('x'), rangeEnd: utf8('y') };

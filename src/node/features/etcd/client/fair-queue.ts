@@ -43,6 +43,11 @@ export class FairQueue {
     this.#timers = new SharedTimers(options.clock);
   }
 
+  /** True if two keyspaces have called recently. */
+  get isContended(): boolean {
+    return this.#options.clock.now() < this.#contendedUntil;
+  }
+
   /** A call that gets no turn fails with TIMEOUT, UNAVAILABLE or OVERLOADED, and has no effect. */
   run<Result>(call: KeyspaceQueuedCall, work: () => Promise<Result>, weight = 1): Promise<Result> {
     const { keyspace } = call;
@@ -77,8 +82,8 @@ export class FairQueue {
 
   /** The last call may exceed the share, so a call of any weight can run. */
   #mayStart(held: number): boolean {
-    const { clock, capacity, contendedMax = capacity } = this.#options;
-    if (held >= contendedMax && clock.now() < this.#contendedUntil) return false;
+    const { capacity, contendedMax = capacity } = this.#options;
+    if (held >= contendedMax && this.isContended) return false;
     return held < Math.max(capacity - this.#held, capacity * GUARANTEED_SHARE);
   }
 }
