@@ -48,6 +48,22 @@ test('a keyspace runs fewer calls for a while after another has called', async (
   assert.equal(names(), 'a a a a');
 });
 
+test('light calls count as whole ones once a neighbor calls, even if they wait already', async () => {
+  const { call, names, endOldest } = rig(8, 2);
+  for (const name of 'a'.repeat(40)) void call(name, { weight: 1 / 4 });
+  assert.equal(names(), 'a '.repeat(16).trim());
+  void call('b');
+  for (let ended = 0; ended < 20; ended += 1) await endOldest();
+  assert.equal(names(), 'a a');
+});
+
+test('busy keyspaces with light calls share the capacity as with whole ones', async () => {
+  const { call, names, endOldest } = rig(12);
+  for (const name of 'ab'.repeat(40)) void call(name, { weight: 1 / 4 });
+  for (let ended = 0; ended < 20; ended += 1) await endOldest();
+  assert.equal(names().split(' ').sort().join(''), 'aaaabbbb');
+});
+
 test('calls start in order, and a heavy one runs alone', async () => {
   const { call, names, endOldest } = rig(4);
   for (const weight of [9, 1, 8, 1]) void call(`a${weight}`, { weight });

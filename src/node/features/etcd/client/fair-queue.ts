@@ -34,18 +34,14 @@ export class FairQueue {
   readonly #tenants = new Map<string, DeadlineQueue>();
   readonly #waiting = new SharedLimit(WAITING_MAX);
   readonly #timers: SharedTimers;
-  #held = 0;
+  #running = 0;
+  #runningWeight = 0;
   #lastKeyspace: string | undefined;
   #contendedUntil = Number.NEGATIVE_INFINITY;
 
   constructor(options: FairQueueOptions) {
     this.#options = options;
     this.#timers = new SharedTimers(options.clock);
-  }
-
-  /** True if two keyspaces have called recently. */
-  get isContended(): boolean {
-    return this.#options.clock.now() < this.#contendedUntil;
   }
 
   /** A call that gets no turn fails with TIMEOUT, UNAVAILABLE or OVERLOADED, and has no effect. */
@@ -70,9 +66,10 @@ export class FairQueue {
       clock: this.#options.clock,
       timers: this.#timers,
       awaited: `earlier calls of keyspace ${keyspace}`,
-      hasCapacity: ({ runningWeight }) => this.#mayStart(runningWeight),
+      hasCapacity: (queue) => this.#mayStart(queue),
       onWeight: (change) => {
-        this.#held += change;
+        this.#running += Math.sign(change);
+        this.#runningWeight += change;
       },
       onIdle: () => this.#tenants.delete(keyspace),
     });
@@ -81,9 +78,17 @@ export class FairQueue {
   }
 
   /** The last call may exceed the share, so a call of any weight can run. */
-  #mayStart(held: number): boolean {
-    const { capacity, contendedMax = capacity } = this.#options;
-    if (held >= contendedMax && this.isContended) return false;
-    return held < Math.max(capacity - this.#held, capacity * GUARANTEED_SHARE);
+  #mayStart({ running, runningWeight }: DeadlineQueue): boolean {
+    const { clock, capacity, contendedMax = capacity } = this.#options;
+    if (clock.now() >= this.#contendedUntil)
+      return isWithinShare(runningWeight, capacity - this.#runningWeight, capacity);
+    // A light call delays a neighbor's call as much as one of weight 1.
+    const held = Math.max(running, runningWeight);
+    const free = capacity - Math.max(this.#running, this.#runningWeight);
+    return held < contendedMax && isWithinShare(held, free, capacity);
   }
+}
+
+function isWithinShare(held: number, free: number, capacity: number): boolean {
+  return held < Math.max(free, capacity * GUARANTEED_SHARE);
 }
