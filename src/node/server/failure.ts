@@ -1,13 +1,13 @@
 // Ends a request that has no result, because the service threw an error or missed the deadline.
 
 import { AssertionError } from '../../lib/kernel/assert.ts';
-import type { Clock } from '../../lib/kernel/clock.ts';
+import type { Clock, Timer } from '../../lib/kernel/clock.ts';
 import type { Outcome } from '../../lib/kernel/errors.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 
 /** Extra time after the deadline for the service to report the outcome. */
-export const GRACE_MS = 500;
+const GRACE_MS = 500;
 
 export interface FailureOptions {
   readonly clock: Clock;
@@ -32,27 +32,34 @@ export function toFailure(error: unknown, { clock, observer, route }: FailureOpt
   return failure;
 }
 
-export interface DeadlineOptions {
+export interface SafetyNetOptions {
   readonly clock: Pick<Clock, 'after'>;
   readonly timeoutMs: number;
   /** The outcome to report if the call never returns. */
   readonly outcome: Outcome;
   /** Called on timeout, so that the work can be cancelled. */
-  readonly giveUp: () => void;
+  readonly giveUp: (error: MatrixError) => void;
 }
 
 /**
- * A safety net: the service enforces the deadline itself, because it knows the outcome of a write.
- * The server waits slightly longer, so that a hung service cannot hold a client and its ticket
- * indefinitely.
+ * The service enforces the deadline itself, because it knows the outcome of a write. The server
+ * waits slightly longer, so that a hung service cannot hold a client and its ticket indefinitely.
  */
-export function withinDeadline<T>(work: Promise<T>, options: DeadlineOptions): Promise<T> {
-  const { clock, timeoutMs, outcome, giveUp } = options;
+export function startSafetyNet({ clock, timeoutMs, outcome, giveUp }: SafetyNetOptions): Timer {
+  return clock.after(timeoutMs + GRACE_MS, () =>
+    giveUp(new MatrixError('TIMEOUT', `No response within ${timeoutMs} ms`, { outcome })),
+  );
+}
+
+/** Settles as the work does, or rejects when the safety net gives up. */
+export function withinDeadline<T>(work: Promise<T>, options: SafetyNetOptions): Promise<T> {
+  const { clock, timeoutMs, outcome } = options;
   return new Promise((resolve, reject) => {
-    const timer = clock.after(timeoutMs + GRACE_MS, () => {
-      reject(noResponse(timeoutMs, outcome));
-      giveUp();
-    });
+    const giveUp = (error: MatrixError): void => {
+      reject(error);
+      options.giveUp(error);
+    };
+    const timer = startSafetyNet({ clock, timeoutMs, outcome, giveUp });
     work.then(
       (value) => {
         timer.cancel();
@@ -66,14 +73,10 @@ export function withinDeadline<T>(work: Promise<T>, options: DeadlineOptions): P
   });
 }
 
-export function noResponse(timeoutMs: number, outcome: Outcome): MatrixError {
-  return new MatrixError('TIMEOUT', `No response within ${timeoutMs} ms`, { outcome });
-}
-
 /** Waits for the work of a shutdown, but no longer than the timeout. */
 export async function waitAtMost(
   work: Promise<unknown>,
-  { clock, timeoutMs }: Pick<DeadlineOptions, 'clock' | 'timeoutMs'>,
+  { clock, timeoutMs }: Pick<SafetyNetOptions, 'clock' | 'timeoutMs'>,
 ): Promise<void> {
   const late = Promise.withResolvers<void>();
   const timer = clock.after(timeoutMs, late.resolve);

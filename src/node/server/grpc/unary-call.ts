@@ -8,7 +8,7 @@ import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { SharedTimers } from '../../../lib/retry/shared-timers.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
-import { GRACE_MS, noResponse } from '../failure.ts';
+import { startSafetyNet } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 import { codeOfResult, type RequestCode } from '../request-metrics.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
@@ -38,11 +38,14 @@ interface Ports {
   readonly limits: ServerLimits;
 }
 
+/** A tenth of the time that the safety net waits beyond the deadline. */
+const EARLY_MS_MAX = 50;
+
 export class UnaryCalls {
   readonly #ports: Ports;
 
   constructor({ clock, limits }: Omit<Ports, 'timers'>) {
-    this.#ports = { clock, limits, timers: new SharedTimers(clock, GRACE_MS / 10) };
+    this.#ports = { clock, limits, timers: new SharedTimers(clock, EARLY_MS_MAX) };
   }
 
   serve(unary: UnaryCall): void {
@@ -64,8 +67,7 @@ class Execution implements RunningCall {
   readonly #ports: Ports;
   readonly #request: Uint8Array;
   readonly #startedAt: number;
-  /** The safety net of `withinDeadline`. */
-  #timer: Timer | undefined;
+  #safetyNet: Timer | undefined;
   #hasEnded = false;
 
   constructor(
@@ -84,12 +86,14 @@ class Execution implements RunningCall {
 
   run(): void {
     const { clock, timers, limits } = this.#ports;
-    const { call, credential } = this.#unary;
+    const { call, credential, isWrite } = this.#unary;
     const { ticket, abort } = this;
     const timeoutMs = bounded(call.timeLeftMs, limits);
     const deadline = clock.now() + timeoutMs;
     const context = { deadline, signal: abort.signal, budget: ticket.reads, ticket, credential };
-    this.#timer = timers.after(timeoutMs + GRACE_MS, this.#giveUp.bind(this, timeoutMs));
+    const outcome = isWrite ? 'unknown' : 'not-applied';
+    const giveUp = this.#giveUp.bind(this);
+    this.#safetyNet = startSafetyNet({ clock: timers, timeoutMs, outcome, giveUp });
     try {
       const response = this.#unary.run(this.#request, context);
       response.then(this.#respond.bind(this), this.#retryOrFail.bind(this));
@@ -100,7 +104,7 @@ class Execution implements RunningCall {
 
   #respond(response: object): void {
     if (this.#hasEnded) return;
-    this.#timer?.cancel();
+    this.#safetyNet?.cancel();
     const code = codeOfResult(response);
     let sent: number | Promise<number>;
     try {
@@ -119,7 +123,7 @@ class Execution implements RunningCall {
    */
   #retryOrFail(error: unknown): void {
     if (this.#hasEnded) return;
-    this.#timer?.cancel();
+    this.#safetyNet?.cancel();
     const { call, isWrite } = this.#unary;
     // A transaction of etcd is a write that also waits for memory.
     const isLate =
@@ -131,13 +135,13 @@ class Execution implements RunningCall {
     else this.#fail(error);
   }
 
-  #giveUp(timeoutMs: number): void {
+  #giveUp(error: MatrixError): void {
     this.abort.abort();
-    this.#fail(noResponse(timeoutMs, this.#unary.isWrite ? 'unknown' : 'not-applied'));
+    this.#fail(error);
   }
 
   #fail(error: unknown): void {
-    this.#timer?.cancel();
+    this.#safetyNet?.cancel();
     const { status, code } = failureOf(error, this.#unary);
     this.#end(status, code, status.details.length);
   }
