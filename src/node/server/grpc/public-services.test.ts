@@ -28,8 +28,8 @@ import type { ServerLimits } from '../limits.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { ManualClock, MemoryAdmin, MemoryKv } from '../testing/memory-services.ts';
 import { openAccess } from '../testing/open-access.ts';
-import type { KvServiceHandle } from './public-services.ts';
 import { addKvService } from './public-services.ts';
+import type { ServiceHandle } from './service-handle.ts';
 
 const STATUS = { INVALID_ARGUMENT: 3, RESOURCE_EXHAUSTED: 8 };
 
@@ -44,7 +44,7 @@ interface Started {
   readonly address: string;
   readonly kv: MemoryKv;
   readonly admin: MemoryAdmin;
-  readonly handle: KvServiceHandle;
+  readonly handle: ServiceHandle;
   readonly client: Client;
   /** Calls one method of KV and answers what came back, or rejects with the gRPC error. */
   call(method: string, request: object, options?: CallOptions): Promise<object>;

@@ -19,7 +19,7 @@ import type { KvService } from '../../features/kv/kv-service.ts';
 import type { AdminService } from '../admin/admin-service.ts';
 import { Admission } from '../admission.ts';
 import { authorizedKv } from '../authorized-kv.ts';
-import { toFailure, waitAtMost } from '../failure.ts';
+import { toFailure } from '../failure.ts';
 import { assertLimits, type ServerLimits } from '../limits.ts';
 import { KV_OPERATIONS, type KvOperation, OPERATIONS, type Operation } from '../operations.ts';
 import { RequestMetrics } from '../request-metrics.ts';
@@ -30,6 +30,7 @@ import { authorizeCall, type CallRule } from './call-authorizer.ts';
 import { HealthService } from './health-service.ts';
 import { kvMessageLimit } from './message-limit.ts';
 import type { Reflector } from './reflection.ts';
+import { finishCalls, type ServiceHandle } from './service-handle.ts';
 import { receiveRequest } from './single-request.ts';
 import { readSmallRequests } from './small-requests.ts';
 import { type UnaryCall, UnaryCalls } from './unary-call.ts';
@@ -48,14 +49,6 @@ export interface KvServiceOptions {
   readonly requests?: RequestMetrics;
 }
 
-export interface KvServiceHandle {
-  /**
-   * Reports NOT_SERVING, ends the watches, sends GOAWAY, and waits up to `closeGraceMs` for the
-   * calls in flight, also those of `otherServices`. It does not close the server.
-   */
-  close(otherServices?: readonly string[]): Promise<void>;
-}
-
 type Serve = (admitted: AdmittedCall, credential: Credential) => void;
 
 /** The health service polls, because the node does not notify it of changes. */
@@ -63,7 +56,8 @@ const HEALTH_INTERVAL_MS = 1000;
 /** Older tools know only the second, which has the same messages. */
 const REFLECTION_SERVICES = [ServerReflection.typeName, 'grpc.reflection.v1alpha.ServerReflection'];
 
-export function addKvService(server: GrpcServer, options: KvServiceOptions): KvServiceHandle {
+/** Closing it reports NOT_SERVING, ends all watches, and waits for the calls in flight. */
+export function addKvService(server: GrpcServer, options: KvServiceOptions): ServiceHandle {
   const { admin, access, clock, limits } = options;
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
@@ -74,13 +68,11 @@ export function addKvService(server: GrpcServer, options: KvServiceOptions): KvS
   health.report(admin.health().isReady);
   const timer = every(clock, HEALTH_INTERVAL_MS, () => health.report(admin.health().isReady));
   return {
-    close: async (otherServices = []) => {
+    close: () => {
       timer.cancel();
       health.report(false);
       admission.endWatchers();
-      // GOAWAY tells clients which calls were not accepted, so they can retry those elsewhere.
-      const finished = server.finish(new Set([KV.typeName, ...otherServices]));
-      await waitAtMost(finished, { clock, timeoutMs: limits.closeGraceMs });
+      return finishCalls(server, [KV.typeName], options);
     },
   };
 }
