@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
+import { hashOf } from '../../../lib/kernel/bytes-map.ts';
 import { chance, SeededRandom } from '../../../lib/kernel/random.ts';
 import { DELETED } from './merged-scan.ts';
 import { WriteBuffer } from './write-buffer.ts';
@@ -41,5 +42,23 @@ test('readers see the last write of each key, however far the indexes have falle
       buffer.bytes,
       writes.reduce((sum, write) => sum + 1 + write.value.length, 0),
     );
+  }
+});
+
+test('a buffer that nobody has read returns the last write of each key too', () => {
+  const colliding = ['costarring', 'liquid'].map(utf8);
+  assert.equal(new Set(colliding.map(hashOf)).size, 1);
+  const keys = [...KEYS, ...colliding];
+  const random = new SeededRandom(2);
+  for (let round = 0; round < 300; round += 1) {
+    const buffer = new WriteBuffer();
+    const latest = new Map<Uint8Array, Uint8Array>();
+    for (let count = random.below(12); count > 0; count -= 1) {
+      const [key, value] = [keys[random.below(keys.length)] ?? EMPTY, Uint8Array.of(count)];
+      buffer.put(key, value);
+      latest.set(key, value);
+    }
+    const expected = [...latest].map(([key, value]) => ({ type: 'put', key, value, inLog: false }));
+    assert.deepEqual(buffer.operations(), expected);
   }
 });

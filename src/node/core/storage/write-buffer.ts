@@ -2,7 +2,7 @@
 // machine through that of a turn to the memtable, and most are never read on the way. The buffer is
 // therefore a plain list, and its indexes catch up only when a reader needs them.
 
-import { BytesMap } from '../../../lib/kernel/bytes-map.ts';
+import { BytesMap, hashOf } from '../../../lib/kernel/bytes-map.ts';
 import type { Engine, WriteOperation } from './engine.ts';
 import { DELETED } from './merged-scan.ts';
 import { SortedMap } from './sorted-map.ts';
@@ -66,7 +66,7 @@ export class WriteBuffer {
 
   /** The last write of each key. */
   operations(): WriteOperation[] {
-    return this.#indexed().values();
+    return this.#latestCount === 0 ? withoutOverwritten(this.#writes) : this.#indexed().values();
   }
 
   /** The same in key order. Copy the map to keep it, because the next call updates it. */
@@ -87,6 +87,25 @@ export class WriteBuffer {
     this.#latestCount = this.size;
     return this.#latest;
   }
+}
+
+/** Most keys are written once. Sorted hashes show that without a map entry for each of them. */
+function withoutOverwritten(writes: readonly WriteOperation[]): WriteOperation[] {
+  const hashes = new Int32Array(writes.map(({ key }) => hashOf(key)));
+  const repeated = new Set<number | undefined>();
+  hashes.toSorted().forEach((hash, at, sorted) => {
+    if (hash === sorted[at + 1]) repeated.add(hash);
+  });
+  if (repeated.size === 0) return writes.slice();
+  const places = new BytesMap<number>();
+  const latest: WriteOperation[] = [];
+  writes.forEach((operation, at) => {
+    const mayRepeat = repeated.has(hashes[at]);
+    const place = mayRepeat ? places.get(operation.key) : undefined;
+    if (mayRepeat && place === undefined) places.set(operation.key, latest.length);
+    latest[place ?? latest.length] = operation;
+  });
+  return latest;
 }
 
 export function sizeOf(operation: WriteOperation): number {
