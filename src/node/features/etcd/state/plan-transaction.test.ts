@@ -16,7 +16,7 @@ function plan(machine: KeyspaceMachine, request: TxnRequestInit) {
 
 test('the deleted keys that comparisons and deletes step over count against the limit', () => {
   const machine = new KeyspaceMachine(1, { now: () => 0 });
-  const deleted = { revision: 2, createRevision: 0, version: 0, lease: 0n };
+  const deleted = { revision: 2, createRevision: 0, version: 0, lease: 0n, valueBytes: 0 };
   for (let subRevision = 0; subRevision < 16_000; subRevision += 1)
     machine.revisions.add({ ...deleted, subRevision, key: `k${subRevision}` }, EMPTY);
   machine.state.revision = 2;
@@ -31,7 +31,7 @@ test('a lease takes a limited number of keys', () => {
   const machine = new KeyspaceMachine(1, { now: () => 0 });
   machine.leases.start({ id: 7n, ttlSeconds: 60 }, 0);
   const own = { key: '5', revision: 1, subRevision: 0, createRevision: 1, version: 1, lease: 7n };
-  machine.leases.follow(machine.revisions.add(own, EMPTY));
+  machine.leases.follow(machine.revisions.add({ ...own, valueBytes: 0 }, EMPTY));
   for (let keyId = 1; keyId < VISITED_KEYS_MAX; keyId += 1) machine.leases.get(7n)?.keys.add(keyId);
   const put = (key: string) =>
     plan(machine, {

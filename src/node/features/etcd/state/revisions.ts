@@ -103,11 +103,9 @@ export class Revisions {
   }
 
   /** Stores the newest change of a key. A key from a restore (`isLoaded`) is not a watch event. */
-  add(fields: Omit<NewChange, 'valueBytes'>, value: Uint8Array, { isLoaded } = WRITTEN): Change {
+  add(change: NewChange, value: Uint8Array, { isLoaded } = WRITTEN): Change {
     const records = this.#records;
-    const { key, revision, subRevision, createRevision, version, lease } = fields;
-    const valueBytes = value.length;
-    const change = { key, revision, subRevision, createRevision, version, lease, valueBytes };
+    const { key, createRevision, version, lease, valueBytes } = change;
     const stored = { key: mapKeyBytes(key), createRevision, version, lease, valueBytes };
     records.put(records.changeKey(CHANGE, change), KeyspaceChange.encode(stored), !isLoaded);
     if (valueBytes > 0) records.put(records.changeKey(VALUE, change), value, !isLoaded);
