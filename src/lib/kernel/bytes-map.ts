@@ -53,10 +53,17 @@ export class BytesMap<Value> {
   }
 
   /** In insertion order, except that entries with a hash collision come last. */
+  forEach(visit: (value: Value) => void): void {
+    for (const entry of this.#byHash.values()) visit(entry.value);
+    for (const value of this.#others.values()) visit(value);
+  }
+
+  /** A copy, in the order of `forEach`. */
   values(): Value[] {
     const values: Value[] = [];
-    for (const entry of this.#byHash.values()) values.push(entry.value);
-    for (const value of this.#others.values()) values.push(value);
+    this.forEach((value) => {
+      values.push(value);
+    });
     return values;
   }
 

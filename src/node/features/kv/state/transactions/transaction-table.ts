@@ -128,11 +128,11 @@ export class TransactionTable {
   firstWriteLockIn(range: KeyRange, isReverse: boolean): Lock | undefined {
     const sign = isReverse ? -1 : 1;
     let first: Lock | undefined;
-    for (const lock of this.#byKey.values()) {
+    this.#byKey.forEach((lock) => {
       const { type, key } = lock.write;
-      if (type === 'check' || !rangeContains(range, key)) continue;
+      if (type === 'check' || !rangeContains(range, key)) return;
       if (first === undefined || sign * compareBytes(key, first.write.key) < 0) first = lock;
-    }
+    });
     return first;
   }
 
