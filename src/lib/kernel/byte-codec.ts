@@ -4,7 +4,7 @@
 // use protobuf instead.
 
 import { AssertionError, assertSafeInteger } from './assert.ts';
-import { view } from './bytes.ts';
+import { NodeBuffer, view } from './bytes.ts';
 
 /** Malformed input. The code that decodes at a boundary converts it to the appropriate error. */
 export class DecodeError extends Error {
@@ -44,7 +44,7 @@ export class ByteWriter {
 
   /** Takes the initial capacity, or the buffer to start with. */
   constructor(memory: number | Buffer = FIRST_CAPACITY) {
-    this.#buffer = typeof memory === 'number' ? Buffer.allocUnsafe(memory) : memory;
+    this.#buffer = typeof memory === 'number' ? NodeBuffer.allocUnsafe(memory) : memory;
   }
 
   u8(value: number): this {
@@ -79,7 +79,7 @@ export class ByteWriter {
   }
 
   text(value: string): this {
-    return this.bytes(Buffer.from(value, 'utf8'));
+    return this.bytes(NodeBuffer.from(value, 'utf8'));
   }
 
   /** Writes a copy of the bytes, without a length. */
@@ -109,7 +109,7 @@ export class ByteWriter {
   #reserve(count: number): void {
     const wanted = this.#length + count;
     if (wanted <= this.#buffer.length) return;
-    const grown = Buffer.allocUnsafe(Math.max(wanted, this.#buffer.length * 2));
+    const grown = NodeBuffer.allocUnsafe(Math.max(wanted, this.#buffer.length * 2));
     this.#buffer.copy(grown, 0, 0, this.#length);
     this.#buffer = grown;
   }

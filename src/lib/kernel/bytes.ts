@@ -1,6 +1,9 @@
 // Byte strings and key ranges. Keys are ordered as unsigned bytes, as in LevelDB. JavaScript's
 // string order (UTF-16) and locale order differ from that and must not be used for keys.
 
+/** For hot paths. Node defines the global as a getter, which V8 calls at every use. */
+export const NodeBuffer = Buffer;
+
 export const EMPTY: Uint8Array = new Uint8Array(0);
 
 /**
@@ -20,7 +23,7 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
     const difference = (a[at] ?? 0) - (b[at] ?? 0);
     if (difference !== 0) return difference;
   }
-  return length > looped ? Buffer.compare(a, b) : a.length - b.length;
+  return length > looped ? NodeBuffer.compare(a, b) : a.length - b.length;
 }
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
@@ -28,11 +31,11 @@ export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
 }
 
 export function concatBytes(...parts: readonly Uint8Array[]): Uint8Array {
-  return Buffer.concat(parts);
+  return NodeBuffer.concat(parts);
 }
 
 export function utf8(text: string): Uint8Array {
-  return Buffer.from(text, 'utf8');
+  return NodeBuffer.from(text, 'utf8');
 }
 
 export function toHex(bytes: Uint8Array): string {
@@ -75,7 +78,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 
 /** The smallest byte string greater than `key`: the key followed by a zero byte. */
 export function keyAfter(key: Uint8Array): Uint8Array {
-  const after = Buffer.allocUnsafe(key.length + 1);
+  const after = NodeBuffer.allocUnsafe(key.length + 1);
   after.set(key);
   after[key.length] = 0;
   return after;
@@ -129,9 +132,9 @@ export function earlierEnd(a: Uint8Array, b: Uint8Array): Uint8Array {
 
 /** A Buffer over the same memory, for the methods that only Buffer has. */
 export function view(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes)
+  return NodeBuffer.isBuffer(bytes)
     ? bytes
-    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    : NodeBuffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /**

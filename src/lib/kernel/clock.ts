@@ -1,6 +1,9 @@
 // The interface to time. All code that waits or measures time uses a Clock, so that the simulator
 // can run minutes of cluster time in a second. Only this file uses the real clock.
 
+/** Node defines the global as a getter, which V8 calls at every use. */
+const PERFORMANCE = performance;
+
 export interface Timer {
   /** Cancels the callback. Does nothing if it has already run. */
   cancel(): void;
@@ -19,7 +22,7 @@ export interface Clock {
 
 export class SystemClock implements Clock {
   now(): number {
-    return performance.now();
+    return PERFORMANCE.now();
   }
 
   wallNow(): number {

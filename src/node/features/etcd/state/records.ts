@@ -1,7 +1,7 @@
 // The records of a keyspace. Values have their own records, so that loading the index reads none.
 
 import { readU64, writeU64 } from '../../../../lib/kernel/byte-codec.ts';
-import { type KeyRange, view } from '../../../../lib/kernel/bytes.ts';
+import { type KeyRange, NodeBuffer, view } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import type { ApplyBatch } from '../../../core/shard/model/state-machine.ts';
 import {
@@ -87,7 +87,7 @@ export class Records {
   }
 
   #key(kind: number, suffixBytes: number): Buffer {
-    const key = Buffer.allocUnsafe(this.#prefix.length + 1 + suffixBytes);
+    const key = NodeBuffer.allocUnsafe(this.#prefix.length + 1 + suffixBytes);
     key.set(this.#prefix);
     key[this.#prefix.length] = kind;
     return key;
