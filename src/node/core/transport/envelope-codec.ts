@@ -7,7 +7,6 @@
 // percent to the cost of decoding. Only large entries are not copied here.
 
 import { unreachable } from '../../../lib/kernel/assert.ts';
-import { concatBytes } from '../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { EntryId } from '../../../lib/kernel/ids.ts';
 import { isReserved, NATIVE_END } from '../../../lib/kernel/native-range.ts';
@@ -82,7 +81,12 @@ function toBound(bound: Uint8Array): Uint8Array {
 }
 
 function fromBound(bound: Uint8Array, isPrefixed: boolean): Uint8Array {
-  return isPrefixed ? checkedBound(concatBytes(NATIVE_END, bound)) : checkedBound(bound).slice();
+  if (!isPrefixed) return checkedBound(bound).slice();
+  // In Node's buffer pool, the records next to it would keep these 4 KiB until a full GC.
+  const whole = new Uint8Array(NATIVE_END.length + bound.length);
+  whole.set(NATIVE_END);
+  whole.set(bound, NATIVE_END.length);
+  return checkedBound(whole);
 }
 
 function toBody(message: SentMessage): EnvelopeInit['body'] {
