@@ -8,6 +8,7 @@ import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { type Logger, NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { generateBytes, SeededRandom } from '../../../lib/kernel/random.ts';
 import { CorruptRecordError, checksummedRecord, openRecord } from './checksum.ts';
+import { logKey, logRange } from './keys.ts';
 import { LevelEngine, tuningFor } from './level-engine.ts';
 import { engineSuite } from './testing/engine-suite.ts';
 
@@ -235,6 +236,29 @@ test('open() accepts tuning options and logs the directory that it opened', asyn
   await engine.close();
   assert.equal(said.length, 1);
   assert.match(JSON.stringify(said), /Storage opened.*directory/);
+});
+
+test('the range of a Raft log is compacted only if the tables hold much of it', async (context) => {
+  const directory = await ownDirectory(context);
+  const engine = await openAt(directory);
+  context.after(() => engine.close());
+  const random = new SeededRandom(1);
+  /** Stores and deletes a log of this many MiB, and returns the MiB that a compaction frees. */
+  const freedOf = async (shardId: number, entries: number, isSpaceShort = false) => {
+    const keys = Array.from({ length: entries }, (_, index) => logKey(shardId, index + 1));
+    await engine.write(
+      keys.map((key) => ({ type: 'put', key, value: generateBytes(random, 1024 * 1024) })),
+    );
+    await engine.compact(ALL);
+    await engine.write(keys.map((key) => ({ type: 'delete', key })));
+    const inTables = () => engine.stats().levels?.reduce((sum, { bytes }) => sum + bytes, 0) ?? 0;
+    const before = inTables();
+    await engine.compact({ ...logRange(shardId, 0, Number.MAX_SAFE_INTEGER), isSpaceShort });
+    return (before - inTables()) / (1024 * 1024);
+  };
+  assert.equal(await freedOf(1, 6), 6);
+  assert.equal(await freedOf(2, 2, true), 2);
+  assert.equal(await freedOf(3, 2), 0);
 });
 
 test('a small volume gets small files, so that a compaction fits beside what it replaces', () => {

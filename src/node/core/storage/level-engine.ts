@@ -7,6 +7,7 @@ import { SystemClock } from '../../../lib/kernel/clock.ts';
 import type { Metrics } from '../../../lib/kernel/observer.ts';
 import { CloseGuard } from './close-guard.ts';
 import type {
+  Compaction,
   Engine,
   EngineSnapshot,
   EngineStats,
@@ -15,6 +16,7 @@ import type {
   WriteOperation,
 } from './engine.ts';
 import { openFailure, readFailure } from './engine-errors.ts';
+import { isLogKey } from './keys.ts';
 import {
   type DatabaseTuning,
   FILE_BYTES,
@@ -44,6 +46,11 @@ const BEFORE_IMAGE_BYTES = 16 * MEBIBYTE;
 const MEMTABLES_PER_VOLUME = 256;
 /** It also rewrites up to 25 overlapping files: 2.5 % of a small volume. */
 const FILES_PER_VOLUME = 1024;
+/**
+ * Most Raft entries are deleted before they leave the WAL. Less than this is not worth a
+ * compaction, which rewrites every table that spans the log's range.
+ */
+const LOG_BYTES_MIN = 4 * MEBIBYTE;
 /** LevelDB's `kL0_SlowdownWritesTrigger` and `kL0_StopWritesTrigger`. */
 const LEVEL0_SLOWDOWN_FILES = 8;
 const LEVEL0_STOP_FILES = 12;
@@ -132,8 +139,12 @@ export class LevelEngine implements Engine {
     );
   }
 
-  compact(range: KeyRange): Promise<void> {
-    return this.#guard.run(() => this.#database.compact(range));
+  compact(range: Compaction): Promise<void> {
+    return this.#guard.run(async () => {
+      const maySkip = isLogKey(range.start) && range.isSpaceShort !== true;
+      if (maySkip && (await this.#database.bytesInTables(range)) < LOG_BYTES_MIN) return;
+      await this.#database.compact(range);
+    });
   }
 
   stats(): EngineStats {

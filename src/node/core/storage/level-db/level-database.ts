@@ -143,6 +143,11 @@ export class LevelDatabase {
     return this.#native.compactRange(start, end.length === 0 ? END_KEY : end);
   }
 
+  /** An estimate for a bounded range, without the memtables. */
+  bytesInTables({ start, end }: KeyRange): Promise<number> {
+    return this.#native.approximateSize(start, end);
+  }
+
   stats(): EngineStats {
     const property = (name: string): string => this.#native.getProperty(`leveldb.${name}`);
     const inMemory = Number(property('approximate-memory-usage'));
