@@ -89,7 +89,7 @@ describe('corruption of the Raft log', () => {
   });
 });
 
-/** The write counter lags by a few milliseconds, and only counted writes are known to be lost. */
+/** The write counter lags by up to 25 ms, and only counted writes are known to be lost. */
 async function untilCounted(directory: string, writes: number): Promise<void> {
   await until({ what: `${writes} counted writes`, withinMs: 60_000 }, async () => {
     const counter = await WriteCounterFile.open(directory, new SystemClock());

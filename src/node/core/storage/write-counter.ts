@@ -22,12 +22,13 @@ const SLOT_BYTES = 64;
 /** Checksum, version and number. */
 const RECORD_BYTES = 13;
 const RECORD_VERSION = 1;
-const PAUSE_MS = 5;
+/** Each update wakes a thread. One for every write of a busy node takes 4% of its CPU time. */
+const PAUSE_MS = 25;
 
 /**
  * A lower bound on the number of writes that the storage must contain. It is written after the
- * writes, at most every 5 ms and without fsync, so it costs almost nothing. It lags by a few
- * milliseconds after a process crash and by more after a power loss, but is never too high.
+ * writes, at most every 25 ms and without fsync. It lags by that much after a process crash and by
+ * more after a power loss, but is never too high.
  *
  * The file is in the database directory, so it moves with the database. LevelDB ignores it. Two
  * slots are written alternately, so a torn write leaves the previous number intact.
