@@ -161,3 +161,21 @@ test('a range that has filled up since it was empty does not widen a compaction'
     [[3, 4]],
   );
 });
+
+test('a quick compaction does not shorten the pause that a slow one has earned', async () => {
+  const engine = new SlowCompaction();
+  let now = 0;
+  const reclaimer = new SpaceReclaimer({ ...PORTS, engine, clock: { now: () => now } });
+  reclaimer.deleted(rangeOf(1), 2 ** 30);
+  reclaimer.deleted(rangeOf(2), 2 ** 30);
+  now = 1000;
+  await engine.finish();
+  await engine.finish();
+  reclaimer.emptied(rangeOf(3));
+  now = 9999;
+  reclaimer.reclaimDead();
+  assert.equal(engine.ranges.length, 2);
+  now = 10_000;
+  reclaimer.reclaimDead();
+  assert.equal(engine.ranges.length, 3);
+});

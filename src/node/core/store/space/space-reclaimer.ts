@@ -150,7 +150,7 @@ export class SpaceReclaimer {
         );
       }
       const pauseMs = Math.min(PAUSE_FACTOR * (clock.now() - startedAt), PAUSE_MS_MAX);
-      this.#pausedUntil = clock.now() + pauseMs;
+      this.#pausedUntil = Math.max(this.#pausedUntil, clock.now() + pauseMs);
     }
     this.#isRunning = false;
   }
