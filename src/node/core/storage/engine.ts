@@ -85,7 +85,7 @@ export interface Engine {
   /** Reads one page of a range. A failure rejects, and is never reported as an empty page. */
   scan(options: ScanOptions): Promise<ScanPage>;
 
-  /** Returns the space of deleted keys in the range to the operating system. */
+  /** Frees the disk space of deleted keys in the range, unless it is a log that takes little. */
   compact(range: Compaction): Promise<void>;
 
   /** Disk statistics for metrics and heartbeats. */

@@ -243,11 +243,11 @@ test('the range of a Raft log is compacted only if the tables hold much of it', 
   const engine = await openAt(directory);
   context.after(() => engine.close());
   const random = new SeededRandom(1);
-  /** Stores and deletes a log of this many MiB, and returns the MiB that a compaction frees. */
+  /** Stores and deletes a log with entries of 0.75 MiB, and returns the MiB that a compaction frees. */
   const freedOf = async (shardId: number, entries: number, isSpaceShort = false) => {
     const keys = Array.from({ length: entries }, (_, index) => logKey(shardId, index + 1));
     await engine.write(
-      keys.map((key) => ({ type: 'put', key, value: generateBytes(random, 1024 * 1024) })),
+      keys.map((key) => ({ type: 'put', key, value: generateBytes(random, 768 * 1024) })),
     );
     await engine.compact(ALL);
     await engine.write(keys.map((key) => ({ type: 'delete', key })));
@@ -256,9 +256,9 @@ test('the range of a Raft log is compacted only if the tables hold much of it', 
     await engine.compact({ ...logRange(shardId, 0, Number.MAX_SAFE_INTEGER), isSpaceShort });
     return (before - inTables()) / (1024 * 1024);
   };
-  assert.equal(await freedOf(1, 6), 6);
-  assert.equal(await freedOf(2, 2, true), 2);
-  assert.equal(await freedOf(3, 2), 0);
+  assert.equal(await freedOf(1, 4), 3);
+  assert.equal(await freedOf(2, 1, true), 1);
+  assert.equal(await freedOf(3, 1), 0);
 });
 
 test('a small volume gets small files, so that a compaction fits beside what it replaces', () => {

@@ -50,7 +50,7 @@ const FILES_PER_VOLUME = 1024;
  * Most Raft entries are deleted before they leave the WAL. Less than this is not worth a
  * compaction, which rewrites every table that spans the log's range.
  */
-const LOG_BYTES_MIN = 4 * MEBIBYTE;
+const LOG_BYTES_MIN = MEBIBYTE;
 /** LevelDB's `kL0_SlowdownWritesTrigger` and `kL0_StopWritesTrigger`. */
 const LEVEL0_SLOWDOWN_FILES = 8;
 const LEVEL0_STOP_FILES = 12;
