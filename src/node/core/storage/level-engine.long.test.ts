@@ -243,7 +243,7 @@ test('the range of a Raft log is compacted only if the tables hold much of it', 
   const engine = await openAt(directory);
   context.after(() => engine.close());
   const random = new SeededRandom(1);
-  /** Stores and deletes a log with entries of 0.75 MiB, and returns the MiB that a compaction frees. */
+  /** Stores and deletes entries of 0.75 MiB, and returns the MiB that a compaction frees. */
   const freedOf = async (shardId: number, entries: number, isSpaceShort = false) => {
     const keys = Array.from({ length: entries }, (_, index) => logKey(shardId, index + 1));
     await engine.write(
