@@ -54,6 +54,8 @@ export interface EngineSnapshot {
 export interface Compaction extends KeyRange {
   /** The disk is full, so even a small gain justifies an expensive compaction. */
   readonly isSpaceShort?: boolean;
+  /** The engine may skip the compaction if its tables hold less than this of the range. */
+  readonly bytesMin?: number;
 }
 
 export interface Engine {

@@ -238,13 +238,13 @@ test('open() accepts tuning options and logs the directory that it opened', asyn
   assert.match(JSON.stringify(said), /Storage opened.*directory/);
 });
 
-test('the range of a Raft log is compacted only if the tables hold much of it', async (context) => {
+test('a range is compacted only if the tables hold the given minimum of it', async (context) => {
   const directory = await ownDirectory(context);
   const engine = await openAt(directory);
   context.after(() => engine.close());
   const random = new SeededRandom(1);
   /** Stores and deletes entries of 0.75 MiB, and returns the MiB that a compaction frees. */
-  const freedOf = async (shardId: number, entries: number, isSpaceShort = false) => {
+  const freedOf = async (shardId: number, entries: number, options = {}) => {
     const keys = Array.from({ length: entries }, (_, index) => logKey(shardId, index + 1));
     await engine.write(
       keys.map((key) => ({ type: 'put', key, value: generateBytes(random, 768 * 1024) })),
@@ -253,12 +253,12 @@ test('the range of a Raft log is compacted only if the tables hold much of it', 
     await engine.write(keys.map((key) => ({ type: 'delete', key })));
     const inTables = () => engine.stats().levels?.reduce((sum, { bytes }) => sum + bytes, 0) ?? 0;
     const before = inTables();
-    await engine.compact({ ...logRange(shardId, 0, Number.MAX_SAFE_INTEGER), isSpaceShort });
+    await engine.compact({ ...logRange(shardId, 0, Number.MAX_SAFE_INTEGER), ...options });
     return (before - inTables()) / (1024 * 1024);
   };
-  assert.equal(await freedOf(1, 4), 3);
-  assert.equal(await freedOf(2, 1, true), 1);
-  assert.equal(await freedOf(3, 1), 0);
+  assert.equal(await freedOf(1, 4, { bytesMin: 2 ** 20 }), 3);
+  assert.equal(await freedOf(2, 1), 1);
+  assert.equal(await freedOf(3, 1, { bytesMin: 2 ** 20 }), 0);
 });
 
 test('a small volume gets small files, so that a compaction fits beside what it replaces', () => {

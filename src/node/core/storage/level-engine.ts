@@ -16,7 +16,6 @@ import type {
   WriteOperation,
 } from './engine.ts';
 import { openFailure, readFailure } from './engine-errors.ts';
-import { isLogKey } from './keys.ts';
 import {
   type DatabaseTuning,
   FILE_BYTES,
@@ -46,11 +45,6 @@ const BEFORE_IMAGE_BYTES = 16 * MEBIBYTE;
 const MEMTABLES_PER_VOLUME = 256;
 /** It also rewrites up to 25 overlapping files: 2.5 % of a small volume. */
 const FILES_PER_VOLUME = 1024;
-/**
- * Most Raft entries are deleted before they leave the WAL. Less than this is not worth a
- * compaction, which rewrites every table that spans the log's range.
- */
-const LOG_BYTES_MIN = MEBIBYTE;
 /** LevelDB's `kL0_SlowdownWritesTrigger` and `kL0_StopWritesTrigger`. */
 const LEVEL0_SLOWDOWN_FILES = 8;
 const LEVEL0_STOP_FILES = 12;
@@ -141,8 +135,8 @@ export class LevelEngine implements Engine {
 
   compact(range: Compaction): Promise<void> {
     return this.#guard.run(async () => {
-      const maySkip = isLogKey(range.start) && range.isSpaceShort !== true;
-      if (maySkip && (await this.#database.bytesInTables(range)) < LOG_BYTES_MIN) return;
+      const { bytesMin } = range;
+      if (bytesMin !== undefined && (await this.#database.bytesInTables(range)) < bytesMin) return;
       await this.#database.compact(range);
     });
   }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY, type KeyRange, unsharedRange } from '../../../../lib/kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../../lib/kernel/observer.ts';
-import { logRange } from '../../storage/keys.ts';
+import { dataRange, logRange } from '../../storage/keys.ts';
 import { DEAD_BYTES_MIN, SpaceReclaimer } from './space-reclaimer.ts';
 
 class SlowCompaction {
@@ -26,8 +26,8 @@ class SlowCompaction {
 }
 
 const PORTS = { observer: NOOP_OBSERVER, clock: { now: () => 0 }, host: { liveBytesIn: () => 0 } };
-const rangeOf = (shardId: number): KeyRange =>
-  unsharedRange(logRange(shardId, 0, Number.MAX_SAFE_INTEGER));
+const rangeOf = (at: number): KeyRange =>
+  unsharedRange(dataRange({ start: Uint8Array.of(at), end: Uint8Array.of(at + 1) }));
 
 test('a range is compacted once enough of it was deleted, one range at a time', async () => {
   const engine = new SlowCompaction();
@@ -69,6 +69,20 @@ test('low disk space lowers the compaction threshold, also for earlier deletes',
   reclaimer.spaceIsShort(false);
   reclaimer.deleted(rangeOf(1), 639);
   assert.equal(engine.ranges.length, 2);
+});
+
+test('a Raft log is compacted only if tables hold much of it, or space is short', async () => {
+  const engine = new SlowCompaction();
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 1 });
+  const log = logRange(1, 0, Number.MAX_SAFE_INTEGER);
+  reclaimer.deleted(log, 1);
+  await engine.finish();
+  reclaimer.spaceIsShort(true);
+  reclaimer.deleted(log, 1);
+  assert.deepEqual(engine.ranges, [
+    { ...log, bytesMin: DEAD_BYTES_MIN },
+    { ...log, isSpaceShort: true },
+  ]);
 });
 
 test('a failed compaction does not stop later ones', async () => {

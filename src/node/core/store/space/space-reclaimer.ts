@@ -8,7 +8,8 @@ import { EMPTY, type KeyRange, toHex, unsharedRange } from '../../../../lib/kern
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { SpaceAccount } from '../../../../lib/kernel/cluster/disk-level.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
-import type { Engine } from '../../storage/engine.ts';
+import type { Compaction, Engine } from '../../storage/engine.ts';
+import { isLogKey } from '../../storage/keys.ts';
 import { DeadRanges } from './dead-ranges.ts';
 
 export interface SpaceReclaimerOptions {
@@ -139,9 +140,7 @@ export class SpaceReclaimer {
     for (let range = this.#next(); range !== undefined; range = this.#next()) {
       const startedAt = clock.now();
       try {
-        await this.#options.engine.compact(
-          this.#isSpaceShort ? { ...range, isSpaceShort: true } : range,
-        );
+        await this.#options.engine.compact(this.#compactionOf(range));
       } catch (error) {
         const from = toHex(range.start);
         this.#options.observer.log.warn(
@@ -153,6 +152,13 @@ export class SpaceReclaimer {
       this.#pausedUntil = Math.max(this.#pausedUntil, clock.now() + pauseMs);
     }
     this.#isRunning = false;
+  }
+
+  #compactionOf(range: KeyRange): Compaction {
+    if (this.#isSpaceShort) return { ...range, isSpaceShort: true };
+    // Most Raft entries are deleted before they leave the WAL, and a compaction would rewrite every
+    // table that spans the log's range for nothing.
+    return isLogKey(range.start) ? { ...range, bytesMin: DEAD_BYTES_MIN } : range;
   }
 
   #next(): KeyRange | undefined {
