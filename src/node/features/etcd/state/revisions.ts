@@ -14,7 +14,7 @@
 
 import { DEFAULT_REQUEST_LIMITS, putBytesOf } from '../../../../lib/api/keyspace/request-limits.ts';
 import { search } from '../../../../lib/collections/binary-search.ts';
-import { must } from '../../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY, mapKeyBytes, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
@@ -106,6 +106,7 @@ export class Revisions {
   add(change: NewChange, value: Uint8Array, { isLoaded } = WRITTEN): Change {
     const records = this.#records;
     const { key, createRevision, version, lease, valueBytes } = change;
+    assert(valueBytes === value.length, 'A change must state the size of its value');
     const stored = { key: mapKeyBytes(key), createRevision, version, lease, valueBytes };
     records.put(records.changeKey(CHANGE, change), KeyspaceChange.encode(stored), !isLoaded);
     if (valueBytes > 0) records.put(records.changeKey(VALUE, change), value, !isLoaded);
