@@ -7,7 +7,7 @@ import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 
 /** Extra time after the deadline for the service to report the outcome. */
-const GRACE_MS = 500;
+export const GRACE_MS = 500;
 
 export interface FailureOptions {
   readonly clock: Clock;

@@ -22,7 +22,7 @@ const SLOT_BYTES = 64;
 /** Checksum, version and number. */
 const RECORD_BYTES = 13;
 const RECORD_VERSION = 1;
-/** Each update wakes a thread. One for every write of a busy node takes 4% of its CPU time. */
+/** Each update wakes a thread. A busy node would otherwise do that for every write. */
 const PAUSE_MS = 25;
 
 /**

@@ -8,7 +8,7 @@ import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { SharedTimers } from '../../../lib/retry/shared-timers.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Ticket } from '../admission.ts';
-import { startSafetyNet } from '../failure.ts';
+import { GRACE_MS, startSafetyNet } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 import { codeOfResult, type RequestCode } from '../request-metrics.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
@@ -38,14 +38,11 @@ interface Ports {
   readonly limits: ServerLimits;
 }
 
-/** A tenth of the time that the safety net waits beyond the deadline. */
-const EARLY_MS_MAX = 50;
-
 export class UnaryCalls {
   readonly #ports: Ports;
 
   constructor({ clock, limits }: Omit<Ports, 'timers'>) {
-    this.#ports = { clock, limits, timers: new SharedTimers(clock, EARLY_MS_MAX) };
+    this.#ports = { clock, limits, timers: new SharedTimers(clock, GRACE_MS / 10) };
   }
 
   serve(unary: UnaryCall): void {
