@@ -12,7 +12,7 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { etcdError } from '../etcd-error.ts';
-import { ITEM_BYTES, PAGE_KEYS, VISITED_KEYS_MAX } from '../etcd-limits.ts';
+import { ITEM_BYTES, PAGE_BYTES, PAGE_KEYS, VISITED_KEYS_MAX } from '../etcd-limits.ts';
 import type { Change } from '../state/keys/change.ts';
 import type { Batch } from '../state/keys/key-index.ts';
 import { type IndexRange, type Position, rangeOf } from '../state/positions.ts';
@@ -62,10 +62,21 @@ export function* remainingKeys(query: PageQuery, source: RangeSource): Steps<Ite
   const orders = ORDERS.get(revisions) ?? new Map<string, Uint32Array>();
   const name = `${position.revision}.${position.subRevision}/${toMapKey(RangeRequest.encode(request))}`;
   const ids = orders.get(name) ?? Uint32Array.from(yield* sorted(query, source));
-  if (offset + PAGE_KEYS >= ids.length) orders.delete(name);
+  const rest = ids.subarray(offset);
+  if (fitsOnePage(rest, request, revisions)) orders.delete(name);
   else ORDERS.set(revisions, orders.set(name, ids));
   forgetOldest(orders, ORDERS_MAX);
-  return batchesOf(ids.subarray(offset), revisions);
+  return batchesOf(rest, revisions);
+}
+
+/** A page takes another key until it has `PAGE_BYTES`. */
+function fitsOnePage(ids: Uint32Array, { keysOnly }: RangeRequest, { index }: Revisions): boolean {
+  if (ids.length > PAGE_KEYS) return false;
+  const bytes = ids.subarray(0, -1).reduce((sum, id) => {
+    const { keyBytes, valueBytes } = index.change(id);
+    return sum + ITEM_BYTES + keyBytes + (keysOnly ? 0 : valueBytes);
+  }, 0);
+  return bytes < PAGE_BYTES;
 }
 
 function* matching(
