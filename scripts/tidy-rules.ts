@@ -55,6 +55,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'lib/auth': ['lib/kernel', 'lib/api', 'lib/collections'],
   'lib/backup/api': ['lib/kernel', 'lib/api', 'lib/auth/policy.ts'],
   'lib/backup': ['lib/kernel', 'lib/api', 'lib/auth', 'lib/backup/api', 'lib/retry'],
+  'lib/etcd-snapshot': ['lib/kernel', 'lib/api', 'lib/wire'],
   'lib/telemetry': ['lib/kernel'],
   'node/core/transport': [
     'lib/grpc-server',
@@ -140,6 +141,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/features/machine',
   ],
   'node/features/etcd': [
+    'lib/etcd-snapshot',
     'lib/grpc-server',
     'lib/kernel',
     'lib/api',
@@ -272,6 +274,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   adapters: ['lib/kernel', 'lib/api', 'client/connect.ts', 'client/many-calls.ts'],
   cli: [
     'lib/auth',
+    'lib/etcd-snapshot',
     'lib/backup',
     'lib/backup/api',
     'client',

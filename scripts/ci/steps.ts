@@ -18,9 +18,11 @@ const DOCKER = need(
   'kind needs Linux with Docker, debootstrap and jq, or root on Debian',
 );
 const PYTHON = need('python3 -m pip --version', 'Python or pip is missing');
+const MICROMAMBA = need('micromamba --version', 'micromamba is missing');
 const ETCD_NEEDS: Readonly<Record<string, Step['needs']>> = {
   'kube-apiserver': [],
-  vault: [need('micromamba --version', 'micromamba is missing')],
+  vault: [MICROMAMBA],
+  snapshots: [GO, MICROMAMBA],
   smoke: [PYTHON, need('mvn --version', 'Maven or its JDK is missing')],
   patroni: [PYTHON, need('test -x "$(pg_config --bindir)/postgres"', 'PostgreSQL is missing')],
 };

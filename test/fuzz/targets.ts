@@ -6,6 +6,7 @@ import { CLI } from './targets/cli.ts';
 import { DISK_RECORDS } from './targets/disk-records.ts';
 import { ETCD_GRPC } from './targets/etcd-grpc.ts';
 import { ETCD_JSON } from './targets/etcd-json.ts';
+import { ETCD_SNAPSHOTS } from './targets/etcd-snapshots.ts';
 import { EXPIRY_AND_WATCH } from './targets/expiry-and-watch.ts';
 import { FILES } from './targets/files.ts';
 import { FRAMES_OF_STRANGERS } from './targets/frames.ts';
@@ -41,6 +42,7 @@ export const TARGETS: readonly Target[] = [
   ...IMPORTS,
   ...ETCD_JSON,
   ...ETCD_GRPC,
+  ...ETCD_SNAPSHOTS,
   ...FILES,
   ...BACKUPS,
   ...MESSAGES,

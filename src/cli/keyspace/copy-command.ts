@@ -1,4 +1,5 @@
-// `mkv keyspace copy`: migrates an etcd into a new keyspace, or a keyspace into an empty etcd.
+// `mkv keyspace copy`: migrates an etcd or its snapshot into a new keyspace, or a keyspace into an
+// empty etcd.
 
 import { type Command, Option } from 'commander';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
@@ -22,6 +23,7 @@ the keys of one revision, and the leases with their ids. After an interruption, 
 
 Examples:
   mkv keyspace copy shop --from http://10.0.0.1:2379
+  mkv keyspace copy shop --from snapshot.db
   mkv keyspace copy shop --to https://10.0.0.1:2379 --etcd-cacert ca.crt`;
 
 interface CopyOptions extends SettingsOptions, EtcdOptions {
@@ -32,9 +34,14 @@ interface CopyOptions extends SettingsOptions, EtcdOptions {
 export function addCopyCommand(keyspace: Command, context: CommandContext): void {
   const command = keyspace
     .command('copy')
-    .description('copy a running etcd into a new keyspace, or a keyspace into an empty etcd')
+    .description(
+      'copy an etcd or its snapshot into a new keyspace, or a keyspace into an empty etcd',
+    )
     .argument('<name>', 'the keyspace')
-    .option('--from <url>', 'create the keyspace from the etcd at this client address')
+    .option(
+      '--from <source>',
+      "create the keyspace from the etcd at this client address, or from this snapshot or member's db file",
+    )
     .addOption(
       new Option('--to <url>', 'fill the empty etcd at this client address').conflicts([
         'from',
@@ -56,18 +63,12 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
 
 async function runCopy(name: string, options: CopyOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
-  const url = options.from ?? options.to;
-  if (url === undefined) throw new CliError('usage', 'Name the etcd with --from or --to');
+  const location = options.from ?? options.to;
+  if (location === undefined) throw new CliError('usage', 'Name the etcd with --from or --to');
   checkKeyspaceName(name);
   // Loaded on demand, so that the other commands start without gRPC.
-  const [{ etcdTargetOf }, { EtcdClient }, { copyFromEtcd }, { copyToEtcd }] = await Promise.all([
-    import('./copy/etcd-target.ts'),
-    import('./copy/etcd-client.ts'),
-    import('./copy/copy-from-etcd.ts'),
-    import('./copy/copy-to-etcd.ts'),
-  ]);
+  const { copyFrom, copyTo } = await import('./copy/run-copy.ts');
   const keyspaces = await keyspacesOf(options, context);
-  using etcd = new EtcdClient(await etcdTargetOf(url, options), options.timeout);
   using progress = new Progress(terminal, { label: 'Copying', unit: 'keys' });
   let hasBegun = false;
   const onProgress = (state: ProgressState): void => {
@@ -77,9 +78,10 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
   const { random } = context;
   const warnings: string[] = [];
   const warn = (text: string): void => void warnings.push(text);
-  const copy = { name, keyspaces, etcd, clock: new SystemClock(), random, onProgress, warn };
+  const copy = { name, keyspaces, clock: new SystemClock(), random, onProgress, warn };
+  const request = { ...copy, location, options };
   const isImport = options.from !== undefined;
-  const copying = isImport ? copyFromEtcd(copy, settingsOf(options)) : copyToEtcd(copy);
+  const copying = isImport ? copyFrom(request, settingsOf(options)) : copyTo(request);
   const result = await copying.catch((error: unknown) => {
     throw hasBegun ? withAdvice(CliError.from(error)) : error;
   });
@@ -89,8 +91,8 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
   if (options.output === 'json') return printJson(terminal, { name, ...result });
   const content = `${counted(result.keys, 'key')} (${formatSize(result.sizeBytes)}) and ${counted(result.leases, 'lease')}`;
   const direction = isImport
-    ? `from ${url} to keyspace ${name}`
-    : `from keyspace ${name} to ${url}`;
+    ? `from ${location} to keyspace ${name}`
+    : `from keyspace ${name} to ${location}`;
   terminal.out(`OK, copied ${content} of revision ${result.revision} ${direction}\n`);
 }
 

@@ -2,7 +2,7 @@
 // copy.
 
 import assert from 'node:assert/strict';
-import { readdir, readFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { EtcdClient } from '../../../src/cli/keyspace/copy/etcd-client.ts';
@@ -12,6 +12,7 @@ import type {
   KeyspaceCursor,
   KeyspaceKey,
 } from '../../../src/lib/api/keyspace/keyspace-service.ts';
+import { memberFile } from '../../../src/lib/etcd-snapshot/testing/sample-files.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
@@ -198,6 +199,24 @@ test('a copy from an etcd keeps revisions, versions and leases', async () => {
   assert.ok(status.phase === 'open' && status.compactedRevision > result.revision);
   await fails(copy('in', '--from', node.url), 1, /is complete/);
   await fails(copy('default', '--from', node.url), 1, /exists already.*keyspace delete default/);
+});
+
+test('a copy from a file rejects a corrupt one, and names what it leaves out', async (context) => {
+  const directory = await makeDirectory();
+  context.after(() => removeDirectory(directory));
+  const file = join(directory, '2027-01-03T10:15');
+  const args = copy('filed', '--from', file);
+  await fails(args, 2, /needs a file that exists, or an address/);
+  await fails(copy('filed', '--from', directory), 2, /not a regular file.*member\/snap\/db/);
+  await writeFile(file, memberFile().subarray(0, 16_384));
+  await fails(args, 2, /Cannot copy .*, because it is truncated/);
+  assert.equal(await statusOf('filed'), undefined);
+  await writeFile(file, memberFile());
+  await fails(args, 0, /has users and roles, which a copy leaves out/);
+  const { keys, leases } = await contentOf('filed');
+  assert.deepEqual([keys.length, leases.length], [63, 1]);
+  await fails(args, 1, /its copy from etcd file \w+ at revision 70 .*is complete/);
+  await node.ok(['keyspace', 'delete', 'filed', '--yes']);
 });
 
 test('a copy continues with a larger quota, without the keys of a lease that has ended', async () => {

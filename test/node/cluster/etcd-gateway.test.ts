@@ -182,9 +182,9 @@ test("an error has etcd's code and text, and the gateway's status", async () => 
     code: 5,
     message: 'etcdserver: requested lease not found',
   });
-  const missing = await failure('maintenance/snapshot');
+  const missing = await failure('maintenance/hash');
   assert.deepEqual([missing.status, missing.code], [501, 12]);
-  assert.match(missing.message, /mkv backup create/);
+  assert.match(missing.message, /mkv status/);
   const watch = await failure('watch', { create_request: {} }, { 'matrixkv-keyspace': 'none' });
   assert.deepEqual([watch.status, watch.error.code], [404, 5]);
 });

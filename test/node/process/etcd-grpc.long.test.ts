@@ -321,7 +321,7 @@ test('errors have the code and the text of etcd', async () => {
   });
   const misnamed = dial({ isAdmin: true, headers: { 'matrixkv-keyspace': 'A' } });
   assert.match((await misnamed.begin(put, pair('k', 'v')).ended).details, /^A keyspace name must/);
-  for (const name of ['Cluster/MemberAdd', 'Maintenance/Snapshot', 'Auth/RoleGrantPermission']) {
+  for (const name of ['Cluster/MemberAdd', 'Maintenance/HashKV', 'Auth/RoleGrantPermission']) {
     const { code, details } = await asAdmin.open(put, `/etcdserverpb.${name}`).ended;
     assert.equal(code, status.UNIMPLEMENTED);
     assert.match(details, new RegExp(`^MatrixKV does not implement ${name.split('/')[1]}: `));

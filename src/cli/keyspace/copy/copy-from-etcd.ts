@@ -1,5 +1,5 @@
-// Copies an etcd into a new keyspace, which stays closed until it is complete. Each attempt
-// starts with an empty keyspace, because nothing proves that the etcd still has the earlier keys.
+// Copies an etcd or its file into a new keyspace, which stays closed until it is complete. Each
+// attempt starts with an empty keyspace, because the etcd may no longer have the earlier keys.
 
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import {
@@ -22,11 +22,12 @@ import type { Keyspaces } from '../keyspace-options.ts';
 import { checkSizes, warnIfEtcdAllowsMore } from './compare-limits.ts';
 import { type CopyResult, hasChanged, sizeOf, Tally } from './copy.ts';
 import { type EtcdClient, hasCode } from './etcd-client.ts';
+import { SnapshotFile } from './snapshot-file.ts';
 
-export interface Copy {
+export interface Copy<Etcd = EtcdClient | SnapshotFile> {
   readonly name: string;
   readonly keyspaces: Keyspaces;
-  readonly etcd: EtcdClient;
+  readonly etcd: Etcd;
   readonly clock: Clock;
   readonly random: Random;
   /** First called when the target may have changed. */
@@ -53,7 +54,7 @@ export async function copyFromEtcd(
   const { name, etcd, clock, random } = copy;
   const { service, limit } = copy.keyspaces;
   const summary = await etcd.summary();
-  const prefix = `etcd ${summary.clusterId.toString(16)} at revision `;
+  const prefix = `${summary.origin} at revision `;
   const unfinished = await discardUnfinished(copy, prefix);
   // The first attempt's revision reveals the writers that were not stopped.
   const { revision = summary.revision, ...earlier } = unfinished ?? {};
@@ -63,12 +64,15 @@ export async function copyFromEtcd(
   const created = await service.create({ name, ...earlier, ...settings, from }, limit());
   const [{ quotaBytes }, limits] = [created, requestLimitsOf(created)];
   copy.onProgress({ done: 0 });
-  await warnIfEtcdAllowsMore(copy, limits);
+  const isFile = etcd instanceof SnapshotFile;
+  if (isFile) etcd.warnings.forEach(copy.warn);
+  else await warnIfEtcdAllowsMore({ ...copy, etcd }, limits);
   const load = { ...copy, ...limits, source, revision, quotaBytes, total: summary.keys };
   const tally = await loadAll(load).catch((error: unknown) => {
     throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
   });
-  if (await hasChanged(etcd, { revision, tally })) throw sourceChanged(copy, revision);
+  if (isFile ? etcd.hasChanged : await hasChanged(etcd, { revision, tally }))
+    throw sourceChanged(copy, revision);
   const { keys, sizeBytes, leases } = await service.status(name, limit());
   // A recovery of the cluster can lose loads.
   if (keys !== tally.keys) {

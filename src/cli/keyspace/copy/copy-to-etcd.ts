@@ -23,7 +23,7 @@ import { type EtcdClient, hasCode } from './etcd-client.ts';
 /** Within etcd's default limits of a transaction. */
 const BATCH = { itemsMax: 128, bytesMax: 1024 * 1024 };
 
-export async function copyToEtcd(copy: Copy): Promise<CopyResult> {
+export async function copyToEtcd(copy: Copy<EtcdClient>): Promise<CopyResult> {
   const { name, etcd, keyspaces } = copy;
   const source = sourceOf(copy);
   const status = await keyspaces.service.status(name, keyspaces.limit());

@@ -6,12 +6,18 @@ import { putBytesOf } from '../../../lib/api/keyspace/request-limits.ts';
 
 export interface Page {
   readonly revision: number;
-  /** In key order. */
   readonly keys: readonly KeyspaceKey[];
 }
 
+export interface SourceSummary {
+  /** Identifies the source. Only a copy of the same one replaces an unfinished keyspace. */
+  readonly origin: string;
+  readonly revision: number;
+  readonly keys: number;
+}
+
 export interface CopySource {
-  /** All keys of the newest revision, on at least one page. */
+  /** All keys of the newest revision. A server sends at least one page. */
   pages(): AsyncIterable<Page>;
   leases(): Promise<readonly KeyspaceLease[]>;
   /** Leaves out the leases that have ended. */

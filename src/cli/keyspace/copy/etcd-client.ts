@@ -9,14 +9,8 @@ import { Auth, KV, Lease } from '../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel, type UnaryMethod } from '../../../lib/wire/grpc/unary-channel.ts';
 import { CliError } from '../../exit-codes.ts';
 import { RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
-import type { CopySource, Page } from './copy.ts';
+import type { CopySource, Page, SourceSummary } from './copy.ts';
 import type { EtcdTarget } from './etcd-target.ts';
-
-export interface EtcdSummary {
-  readonly clusterId: bigint;
-  readonly revision: number;
-  readonly keys: number;
-}
 
 export type EtcdChannel = Pick<UnaryChannel, 'call' | 'close'>;
 
@@ -41,10 +35,11 @@ export class EtcdClient implements CopySource, Disposable {
     return `The etcd at ${this.#target.address}`;
   }
 
-  async summary(): Promise<EtcdSummary> {
+  async summary(): Promise<SourceSummary> {
     const request = { key: ZERO, rangeEnd: ZERO, countOnly: true };
     const { header, count } = await this.#call(KV, KV.methods.range, request);
-    return { clusterId: header?.clusterId ?? 0n, revision: header?.revision ?? 0, keys: count };
+    const origin = `etcd ${(header?.clusterId ?? 0n).toString(16)}`;
+    return { origin, revision: header?.revision ?? 0, keys: count };
   }
 
   /** Reads the newest revision unless one is given. Fails with HISTORY_GONE if it is compacted. */

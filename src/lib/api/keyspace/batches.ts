@@ -7,7 +7,7 @@ export interface BatchLimits {
 
 /** An item above `bytesMax` gets a batch of its own. */
 export function* batchesOf<Item>(
-  items: readonly Item[],
+  items: Iterable<Item>,
   { itemsMax, bytesMax }: BatchLimits,
   sizeOf: (item: Item) => number,
 ): Generator<readonly Item[]> {

@@ -28,7 +28,6 @@ export const ETCD_VERSION = { server: '3.7.4', cluster: '3.7.0' } as const;
 const REMEDIES: Readonly<Record<string, string>> = {
   Member: 'MatrixKV replaces replicas by itself; see `mkv stores --help`',
   MoveLeader: 'Prophet places the leaders; see `mkv shards`',
-  Snapshot: 'use `mkv backup create`',
   Hash: 'the nodes compare their replicas by themselves; see `mkv status`',
   Downgrade: 'see the cluster version in `mkv status`',
   Auth: 'start the nodes with --auth, and use `mkv user`',

@@ -21,6 +21,7 @@ import { KvCalls, type KvCallsOptions } from './kv-calls.ts';
 import { LeaseCalls, type LeaseCallsOptions } from './lease-calls.ts';
 import { type MemberListOptions, memberList } from './member-list.ts';
 import { QueueCalls, type QueueCallsOptions } from './queue-calls.ts';
+import { SnapshotCalls } from './snapshot-calls.ts';
 
 export interface MethodsOptions
   extends ClusterCallsOptions,
@@ -69,7 +70,6 @@ export const MISSING_METHODS: Readonly<Record<string, Readonly<Record<string, st
     Downgrade: 'maintenance/downgrade',
     Hash: 'maintenance/hash',
     HashKV: 'maintenance/hashkv',
-    Snapshot: 'maintenance/snapshot',
     MoveLeader: 'maintenance/transfer-leadership',
   },
 };
@@ -84,9 +84,10 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
   const leases = new LeaseCalls(options);
   const queues = new QueueCalls({ ...options, kv, leases });
   const cluster = new ClusterCalls(options);
+  const snapshots = new SnapshotCalls(options);
   const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } = Lease.methods;
   const { campaign, proclaim, leader, observe, resign } = Election.methods;
-  const { alarm, status, defragment } = Maintenance.methods;
+  const { alarm, status, defragment, snapshot } = Maintenance.methods;
   const { authStatus, authenticate } = Auth.methods;
   const methods = [
     read(KV.methods.range, ['kv/range'], kv.range.bind(kv)),
@@ -120,6 +121,9 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
     read(alarm, ['maintenance/alarm'], cluster.alarm.bind(cluster)),
     read(status, ['maintenance/status'], (_, call) => cluster.status(call)),
     read(defragment, ['maintenance/defragment'], (_, call) => cluster.header(call)),
+    serverStream(snapshot, ['maintenance/snapshot'], (_, sink, call) =>
+      snapshots.snapshot(sink, call),
+    ),
 
     read(authStatus, ['auth/status'], async (_, call) => ({
       ...(await cluster.header(call)),

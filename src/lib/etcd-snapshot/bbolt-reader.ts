@@ -1,0 +1,130 @@
+// Reads the buckets of a bbolt file. Only its meta pages have a checksum, so the reader trusts no
+// offset, length or page number. All methods throw DecodeError.
+
+import { DecodeError } from '../kernel/byte-codec.ts';
+import { compareBytes, toMapKey, view } from '../kernel/bytes.ts';
+import {
+  BUCKET_BYTES,
+  BUCKET_FLAG,
+  ELEMENT_BYTES,
+  type Entry,
+  META_BYTES,
+  type Meta,
+  PAGE_HEADER_BYTES,
+  PAGE_TYPE,
+  readMeta,
+  readNumber,
+} from './bbolt-format.ts';
+
+export interface FileBytes {
+  readonly size: number;
+  /** The range is within the size. */
+  read(offset: number, length: number): Buffer;
+}
+
+interface Element extends Entry {
+  readonly flags: number;
+}
+
+/** What one traversal of a tree has seen so far. */
+interface Walk {
+  pages: number;
+  lastKey?: Uint8Array;
+}
+
+/** bbolt uses the page size of the operating system. */
+const PAGE_SIZES = [4096, 8192, 16_384, 32_768, 65_536];
+/** A leaf with large values has at most four of them. */
+const NODE_BYTES_MAX = 256 * 1024 * 1024;
+const DEPTH_MAX = 32;
+
+export class BboltReader {
+  readonly #file: FileBytes;
+  readonly #meta: Meta;
+  readonly #buckets = new Map<string, Buffer>();
+
+  constructor(file: FileBytes) {
+    this.#file = file;
+    const first = readMeta(this.#read(0, META_BYTES));
+    const { pageBytes } = first;
+    if (!PAGE_SIZES.includes(pageBytes)) throw new DecodeError(`its page size is ${pageBytes}`);
+    const second = readMeta(this.#read(pageBytes, META_BYTES));
+    this.#meta = { ...(second.transaction > first.transaction ? second : first), pageBytes };
+    if (this.#meta.pages * pageBytes > file.size) throw truncated();
+    const walk = { pages: 0 };
+    for (const { flags, key, value } of this.#descend(this.#page(this.#meta.root, walk), walk, 0)) {
+      if (flags !== BUCKET_FLAG || value.length < BUCKET_BYTES) throw invalid('the root');
+      this.#buckets.set(toMapKey(key), view(value));
+    }
+  }
+
+  has(bucket: string): boolean {
+    return this.#buckets.has(bucket);
+  }
+
+  /** From the last key to the first. A missing bucket has none. The entries are views of a page. */
+  *entries(bucket: string): Generator<Entry> {
+    const header = this.#buckets.get(bucket);
+    if (header === undefined) return;
+    const walk = { pages: 0 };
+    const root = readNumber(header, 0);
+    // A small bucket has its only page inline.
+    const page = root === 0 ? header.subarray(BUCKET_BYTES) : this.#page(root, walk);
+    yield* this.#descend(page, walk, 0);
+  }
+
+  *#descend(page: Buffer, walk: Walk, depth: number): Generator<Element> {
+    if (page.length < PAGE_HEADER_BYTES || depth > DEPTH_MAX) throw invalid('a tree');
+    const name = `page ${readNumber(page, 0)}`;
+    const [type, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
+    const end = PAGE_HEADER_BYTES + count * ELEMENT_BYTES;
+    const isLeaf = type === PAGE_TYPE.leaf;
+    if (end > page.length || !(isLeaf || (type === PAGE_TYPE.branch && count > 0)))
+      throw invalid(name);
+    // bbolt stores the data directly after the elements, which reveals a wrong count.
+    if (
+      count > 0 &&
+      page.readUInt32LE(PAGE_HEADER_BYTES + (isLeaf ? 4 : 0)) !== count * ELEMENT_BYTES
+    )
+      throw invalid(name);
+    for (let at = end - ELEMENT_BYTES; at >= PAGE_HEADER_BYTES; at -= ELEMENT_BYTES) {
+      if (!isLeaf) {
+        yield* this.#descend(this.#page(readNumber(page, at + 8), walk), walk, depth + 1);
+        continue;
+      }
+      const keyAt = at + page.readUInt32LE(at + 4);
+      const valueAt = keyAt + page.readUInt32LE(at + 8);
+      const valueEnd = valueAt + page.readUInt32LE(at + 12);
+      const key = page.subarray(keyAt, valueAt);
+      const isInOrder = walk.lastKey === undefined || compareBytes(key, walk.lastKey) < 0;
+      if (valueEnd > page.length || !isInOrder) throw invalid(name);
+      walk.lastKey = key;
+      yield { flags: page.readUInt32LE(at), key, value: page.subarray(valueAt, valueEnd) };
+    }
+  }
+
+  #page(id: number, walk: Walk): Buffer {
+    const { pageBytes, pages } = this.#meta;
+    if (id >= pages) throw invalid('a page number');
+    const first = this.#read(id * pageBytes, pageBytes);
+    const span = 1 + first.readUInt32LE(12);
+    // A tree that has more pages than the file refers to some of them twice.
+    walk.pages += span;
+    const fits = id + span <= pages && walk.pages <= pages && span * pageBytes <= NODE_BYTES_MAX;
+    if (readNumber(first, 0) !== id || !fits) throw invalid(`page ${id}`);
+    return span === 1 ? first : this.#read(id * pageBytes, span * pageBytes);
+  }
+
+  #read(offset: number, length: number): Buffer {
+    if (offset + length > this.#file.size) throw truncated();
+    return this.#file.read(offset, length);
+  }
+}
+
+export function truncated(): DecodeError {
+  return new DecodeError('it is truncated');
+}
+
+function invalid(part: string): DecodeError {
+  return new DecodeError(`${part} is invalid`);
+}

@@ -1,0 +1,37 @@
+// What etcd 3.4 to 3.7 store in bbolt (go.etcd.io/etcd/server, storage/schema):
+//
+//   bucket  key                                       value
+//   key     revision "_" sub-revision, "t" if deleted  mvccpb.KeyValue
+//   lease   id                                        leasepb.Lease
+//   meta    the names of COMPACTIONS                  revision "_" 0
+//
+// Numbers have eight bytes, big-endian. A snapshot is such a file, followed by its SHA-256.
+
+import { ByteReader, ByteWriter, DecodeError } from '../kernel/byte-codec.ts';
+
+export interface RevisionKey {
+  readonly revision: number;
+  readonly isTombstone: boolean;
+}
+
+export const BUCKET = { keys: 'key', leases: 'lease', meta: 'meta', auth: 'auth' } as const;
+/** In key order. */
+export const COMPACTIONS = ['finishedCompactRev', 'scheduledCompactRev'];
+export const REVISION_KEY_BYTES_MAX = 18;
+export const HASH_BYTES = 32;
+
+const [SEPARATOR, TOMBSTONE] = [0x5f, 0x74];
+
+export function writeRevisionKey(key: RevisionKey, subRevision: number): Uint8Array {
+  const writer = new ByteWriter(REVISION_KEY_BYTES_MAX);
+  writer.u64(key.revision).u8(SEPARATOR).u64(subRevision);
+  return (key.isTombstone ? writer.u8(TOMBSTONE) : writer).finish();
+}
+
+/** Throws DecodeError. */
+export function readRevisionKey(key: Uint8Array): RevisionKey {
+  const isTombstone = key.length === REVISION_KEY_BYTES_MAX && key.at(-1) === TOMBSTONE;
+  if (!(isTombstone || key.length === REVISION_KEY_BYTES_MAX - 1) || key[8] !== SEPARATOR)
+    throw new DecodeError('a revision is invalid');
+  return { revision: new ByteReader(key).u64(), isTombstone };
+}

@@ -1,0 +1,101 @@
+// Reads the newest keys and the leases from an etcd snapshot, or from the `db` file of a member,
+// which lacks only the hash. All methods throw DecodeError, whose message completes "Cannot read
+// the file, because …".
+
+import { createHash } from 'node:crypto';
+import type { KeyspaceKey, KeyspaceLease } from '../api/keyspace/keyspace-service.ts';
+import { DecodeError } from '../kernel/byte-codec.ts';
+import { equalBytes, toHex, toMapKey } from '../kernel/bytes.ts';
+import { Lease } from '../wire/gen/etcd/lease_pb.ts';
+import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
+import type { MessageCodec } from '../wire/protobuf/message-codec.ts';
+import { hasMagic, META_BYTES } from './bbolt-format.ts';
+import { BboltReader, type FileBytes, truncated } from './bbolt-reader.ts';
+import { BUCKET, COMPACTIONS, HASH_BYTES, readRevisionKey } from './etcd-schema.ts';
+
+/** Every page size is a multiple of it. */
+const BLOCK_BYTES = 4096;
+const HASHED_BYTES_MAX = 1024 * 1024;
+const GZIP_MAGIC = Uint8Array.of(0x1f, 0x8b);
+
+export class SnapshotReader {
+  /** The SHA-256 of the database, in hexadecimal. */
+  readonly hash: string;
+  readonly revision: number;
+  readonly leases: readonly KeyspaceLease[];
+  readonly isAuthEnabled: boolean;
+  readonly #database: BboltReader;
+
+  constructor(file: FileBytes) {
+    const start = file.read(0, Math.min(file.size, META_BYTES));
+    if (equalBytes(start.subarray(0, 2), GZIP_MAGIC))
+      throw new DecodeError('it is compressed: unpack it with gunzip');
+    if (!hasMagic(start)) throw notOfEtcd();
+    const database = new BboltReader(file);
+    this.#database = database;
+    this.hash = checkHash(file);
+    if (!database.has(BUCKET.keys) || !database.has(BUCKET.meta)) throw notOfEtcd();
+    this.revision = revisionOf(database);
+    this.leases = Array.from(database.entries(BUCKET.leases), ({ value }) => {
+      const { ID: id, TTL: ttlSeconds } = decode(Lease, value);
+      if (id === 0n || ttlSeconds < 1) throw new DecodeError('a lease is invalid');
+      return { id, ttlSeconds };
+    });
+    this.isAuthEnabled = [...database.entries(BUCKET.auth)].some(
+      ({ key, value }) => toMapKey(key) === 'authEnabled' && value[0] === 1,
+    );
+  }
+
+  /** The keys that exist at the revision, newest first. It holds all their names meanwhile. */
+  *keys(): Generator<KeyspaceKey> {
+    const seen = new Set<string>();
+    for (const entry of this.#database.entries(BUCKET.keys)) {
+      const { revision, isTombstone } = readRevisionKey(entry.key);
+      // The copy lets the page go, which may also hold large values that were overwritten.
+      const kv = decode(KeyValue, Buffer.from(entry.value));
+      const { key, createRevision, modRevision, version } = kv;
+      // Such a record only raises the revision, as etcdutl's `--bump-revision` does.
+      if (entry.value.length === 0) continue;
+      const isPut = modRevision === revision && Math.min(createRevision, version) > 0;
+      if (key.length === 0 || !(isTombstone || isPut))
+        throw new DecodeError(`the record of revision ${revision} is invalid`);
+      const name = toMapKey(key);
+      if (!isTombstone && !seen.has(name)) yield kv;
+      seen.add(name);
+    }
+  }
+}
+
+function checkHash(file: FileBytes): string {
+  const trailerBytes = file.size % BLOCK_BYTES;
+  if (trailerBytes !== 0 && trailerBytes !== HASH_BYTES) throw truncated();
+  const end = file.size - trailerBytes;
+  const hash = createHash('sha256');
+  for (let at = 0; at < end; at += HASHED_BYTES_MAX)
+    hash.update(file.read(at, Math.min(HASHED_BYTES_MAX, end - at)));
+  const digest = hash.digest();
+  if (trailerBytes > 0 && !equalBytes(digest, file.read(end, HASH_BYTES)))
+    throw new DecodeError('it does not match the hash at its end');
+  return toHex(digest);
+}
+
+/** A compaction may have removed the newest records, if they were tombstones. */
+function revisionOf(database: BboltReader): number {
+  const [newest] = database.entries(BUCKET.keys);
+  const revisions = [...database.entries(BUCKET.meta)]
+    .filter(({ key }) => COMPACTIONS.includes(toMapKey(key)))
+    .map(({ value }) => readRevisionKey(value).revision);
+  return Math.max(newest === undefined ? 1 : readRevisionKey(newest.key).revision, ...revisions);
+}
+
+function decode<Message>(codec: MessageCodec<never, Message>, bytes: Uint8Array): Message {
+  try {
+    return codec.decode(bytes);
+  } catch (cause) {
+    throw new DecodeError(`a record is not a valid ${codec.typeName}`, { cause });
+  }
+}
+
+function notOfEtcd(): DecodeError {
+  return new DecodeError("it is neither a snapshot of etcd nor a member's db file");
+}

@@ -1,0 +1,112 @@
+// Writes the keys and leases of one revision as an etcd snapshot without history.
+// The file names no storage version, so every etcd from 3.4 on can restore it.
+
+import { createHash } from 'node:crypto';
+import { writeLeaseId } from '../api/keyspace/keyspace-codec.ts';
+import type { KeyspaceKey, KeyspaceLease } from '../api/keyspace/keyspace-service.ts';
+import { assert } from '../kernel/assert.ts';
+import { ByteWriter } from '../kernel/byte-codec.ts';
+import { EMPTY, utf8 } from '../kernel/bytes.ts';
+import { Lease } from '../wire/gen/etcd/lease_pb.ts';
+import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
+import { BboltWriter } from './bbolt-writer.ts';
+import {
+  BUCKET,
+  COMPACTIONS,
+  REVISION_KEY_BYTES_MAX,
+  type RevisionKey,
+  writeRevisionKey,
+} from './etcd-schema.ts';
+
+/** The numbers are upper bounds, except for the revision. */
+export interface SnapshotBounds {
+  readonly revision: number;
+  readonly keys: number;
+  /** The size of the keys as encoded `KeyValue` messages. */
+  readonly encodedBytes: number;
+  readonly leases: number;
+}
+
+/** An id as the key, and an id and a TTL as varints with their tags. */
+const LEASE_BYTES_MAX = 8 + 11 + 9;
+/** Covers the compactions and the final tombstone. */
+const OTHER = { entries: 3, bytes: 128 };
+
+/** Its generators yield the next bytes of the snapshot. */
+export class SnapshotWriter {
+  /** Excludes the hash at the end, as etcd does. */
+  remainingBytes: number;
+  readonly #revision: number;
+  readonly #file: BboltWriter;
+  readonly #hash = createHash('sha256');
+  #last = { revision: 0, subRevision: 0 };
+
+  constructor({ revision, keys, encodedBytes, leases }: SnapshotBounds) {
+    this.#revision = revision;
+    this.#file = new BboltWriter({
+      buckets: 3,
+      entries: keys + leases + OTHER.entries,
+      bytes: keys * REVISION_KEY_BYTES_MAX + encodedBytes + leases * LEASE_BYTES_MAX + OTHER.bytes,
+      keyBytes: REVISION_KEY_BYTES_MAX,
+    });
+    this.remainingBytes = this.#file.sizeBytes;
+  }
+
+  start(): Generator<Uint8Array> {
+    return this.#hashed(this.#file.start());
+  }
+
+  /** Their `modRevision` must not decrease. */
+  *add(keys: readonly KeyspaceKey[]): Generator<Uint8Array> {
+    for (const one of keys) {
+      const key = this.#nextKey({ revision: one.modRevision, isTombstone: false });
+      yield* this.#hashed(this.#file.add({ key, value: KeyValue.encode(one) }));
+    }
+  }
+
+  *finish(leases: readonly KeyspaceLease[]): Generator<Uint8Array> {
+    yield* this.#hashed(this.#rest(leases));
+    assert(this.remainingBytes === 0, 'A snapshot must have the size that it has announced');
+    yield this.#hash.digest();
+  }
+
+  *#rest(leases: readonly KeyspaceLease[]): Generator<Uint8Array> {
+    const [file, revision] = [this.#file, this.#revision];
+    // `etcdutl snapshot status` and `--bump-revision` take the revision from the last record. No
+    // client can read or watch the empty key that this one deletes.
+    yield* file.add({ key: this.#nextKey({ revision, isTombstone: true }), value: EMPTY });
+    yield* file.endBucket(BUCKET.keys);
+    for (const { id, ttlSeconds } of leases.toSorted(compareIds)) {
+      const key = writeLeaseId(new ByteWriter(8), id).finish();
+      yield* file.add({ key, value: Lease.encode({ ID: id, TTL: ttlSeconds }) });
+    }
+    yield* file.endBucket(BUCKET.leases);
+    const value = writeRevisionKey({ revision, isTombstone: false }, 0);
+    for (const name of COMPACTIONS) yield* file.add({ key: utf8(name), value });
+    yield* file.endBucket(BUCKET.meta);
+    yield* file.finish();
+  }
+
+  /** Only a watch of a compacted revision could tell the order within it, so any will do. */
+  #nextKey(key: RevisionKey): Uint8Array {
+    const { revision } = key;
+    const last = this.#last;
+    assert(revision >= last.revision, 'The keys of a snapshot must be in the order of revisions');
+    const subRevision = revision === last.revision ? last.subRevision + 1 : 0;
+    this.#last = { revision, subRevision };
+    return writeRevisionKey(key, subRevision);
+  }
+
+  *#hashed(parts: Iterable<Uint8Array>): Generator<Uint8Array> {
+    for (const part of parts) {
+      this.#hash.update(part);
+      this.remainingBytes -= part.length;
+      yield part;
+    }
+  }
+}
+
+/** In the order of their bytes, in which negative ids come last. */
+function compareIds(a: KeyspaceLease, b: KeyspaceLease): number {
+  return Number(BigInt.asUintN(64, a.id) - BigInt.asUintN(64, b.id));
+}

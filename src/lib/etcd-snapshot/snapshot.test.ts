@@ -1,0 +1,99 @@
+// The writer against the reader. test/compatibility/etcd/snapshots.test.ts adds the real etcd.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import type { KeyspaceKey } from '../api/keyspace/keyspace-service.ts';
+import { DecodeError } from '../kernel/byte-codec.ts';
+import { toMapKey, utf8 } from '../kernel/bytes.ts';
+import { generateBytes, SeededRandom } from '../kernel/random.ts';
+import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
+import { SnapshotReader } from './snapshot-reader.ts';
+import { SnapshotWriter } from './snapshot-writer.ts';
+import { fileOf, memberFile } from './testing/sample-files.ts';
+
+const LEASES = [-5n, 7n, 2n ** 62n].map((id) => ({ id, ttlSeconds: 9_000_000_000 }));
+
+function generateKeys(seed: number, count: number, valueBytesMax: number): KeyspaceKey[] {
+  const random = new SeededRandom(seed);
+  let modRevision = 2;
+  return Array.from({ length: count }, (_, at) => {
+    modRevision += random.below(3);
+    const value = Buffer.from(generateBytes(random, random.below(valueBytesMax + 1)));
+    const lease = LEASES[random.below(6)]?.id ?? 0n;
+    return { key: utf8(`k${at}`), value, createRevision: 2, modRevision, version: at + 1, lease };
+  });
+}
+
+function write(keys: readonly KeyspaceKey[], revision = 1e13): Buffer {
+  const encodedBytes = keys.reduce((sum, one) => sum + KeyValue.encode(one).length, 0);
+  const writer = new SnapshotWriter({ revision, keys: keys.length, encodedBytes, leases: 3 });
+  const sizeBytes = writer.remainingBytes + 32;
+  const bytes = Buffer.concat([...writer.start(), ...writer.add(keys), ...writer.finish(LEASES)]);
+  assert.equal(bytes.length, sizeBytes);
+  return bytes;
+}
+
+const read = (bytes: Uint8Array) => [...new SnapshotReader(fileOf(bytes)).keys()];
+const plain = (keys: readonly KeyspaceKey[]) => keys.map((one) => toMapKey(KeyValue.encode(one)));
+
+for (const [count, valueBytesMax] of [
+  [0, 0],
+  [1, 1_000_000],
+  [20_000, 0],
+  [3000, 500],
+  [12, 600_000],
+] as const)
+  test(`${count} keys with values of up to ${valueBytesMax} bytes are read as written`, () => {
+    const keys = generateKeys(count, count, valueBytesMax);
+    const reader = new SnapshotReader(fileOf(write(keys)));
+    assert.deepEqual(plain([...reader.keys()].reverse()), plain(keys));
+    assert.deepEqual(new Set(reader.leases), new Set(LEASES));
+    assert.equal(reader.revision, 1e13);
+  });
+
+test('the file is hardly larger than its content', () => {
+  const keys = generateKeys(1, 2000, 4000);
+  const valueBytes = keys.reduce((sum, { value }) => sum + value.length, 0);
+  assert.ok(write(keys).length < 1.06 * valueBytes);
+});
+
+test("the file of a real member has its keys' newest versions, and no deleted ones", () => {
+  const reader = new SnapshotReader(fileOf(memberFile()));
+  const keys = new Map([...reader.keys()].map((one) => [toMapKey(one.key), one]));
+  const show = (key: string) => {
+    const one = keys.get(key);
+    return one && `${toMapKey(one.value)} ${one.version}`;
+  };
+  assert.deepEqual(['changed', 'again', 'deleted'].map(show), ['third 3', 'second 1', undefined]);
+  assert.deepEqual([keys.size, reader.revision, reader.isAuthEnabled], [63, 70, true]);
+  assert.deepEqual(reader.leases, [{ id: keys.get('leased')?.lease, ttlSeconds: 3600 }]);
+});
+
+test('a snapshot that is truncated or has a changed byte is rejected', () => {
+  const bytes = write(generateKeys(2, 50, 500));
+  // Without its hash, it is a complete database.
+  for (
+    let size = 100;
+    size < bytes.length - 32;
+    size += size % 4096 === 0 ? 32 : 4096 - (size % 4096)
+  )
+    assert.throws(() => read(bytes.subarray(0, size)), /it is truncated/, `${size} bytes`);
+  assert.throws(() => read(bytes.subarray(0, -1)), /it is truncated/);
+  for (let at = 0; at < bytes.length; at += 211)
+    assert.throws(() => read(bytes.with(at, (bytes[at] ?? 0) ^ 1)), DecodeError, `byte ${at}`);
+});
+
+test('a tree with a cycle is rejected', () => {
+  const bytes = write(generateKeys(3, 4, 600_000)).subarray(0, -32);
+  let at = 0;
+  while (bytes.readUInt16LE(at + 8) !== 1 || bytes.readUInt32LE(at) !== at / 4096) at += 4096;
+  bytes.writeUInt32LE(at / 4096, at + 16 * bytes.readUInt16LE(at + 10) + 8);
+  assert.throws(() => read(bytes), /a tree is invalid/);
+});
+
+test('the error for another kind of file names the cause', () => {
+  assert.throws(() => read(gzipSync(write([]))), /it is compressed/);
+  for (const text of ['', 'key=value\n'.repeat(1000)])
+    assert.throws(() => read(utf8(text)), /neither a snapshot of etcd nor/);
+});

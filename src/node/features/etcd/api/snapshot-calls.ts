@@ -1,0 +1,128 @@
+// etcd's `Snapshot` call, which `etcdctl snapshot save` makes. The node reads the keys of one
+// revision from the leader as fast as the client takes them, and writes etcd's file from them.
+
+import { SnapshotWriter } from '../../../../lib/etcd-snapshot/snapshot-writer.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
+import {
+  RangeRequest_SortOrder,
+  RangeRequest_SortTarget,
+  type SnapshotResponseInit,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceRouter } from '../client/keyspace-router.ts';
+import { RangeCursor, rangeRequest } from '../client/ranges.ts';
+import { type EtcdCall, type ResponseSink, runBudgeted } from '../etcd-call.ts';
+import { CODE, EtcdError, etcdError } from '../etcd-error.ts';
+import { LEASES_MAX, TTL_SECONDS_MIN } from '../etcd-limits.ts';
+
+export interface SnapshotCallsOptions {
+  readonly clock: Clock;
+  readonly router: KeyspaceRouter;
+}
+
+interface Stream extends SnapshotCallsOptions {
+  readonly call: EtcdCall;
+  readonly sink: ResponseSink<SnapshotResponseInit>;
+}
+
+/** etcd stores its keys in the order of their revisions. */
+const ALL_BY_REVISION = rangeRequest({
+  key: Uint8Array.of(0),
+  rangeEnd: Uint8Array.of(0),
+  sortTarget: RangeRequest_SortTarget.MOD,
+  sortOrder: RangeRequest_SortOrder.ASCEND,
+});
+/** For each keyspace on a node. Each holds the leases and a leaf outside the memory budget. */
+const SNAPSHOTS_MAX = 2;
+/** The leader keeps the revision no longer either. */
+const STALL_MS_MAX = 60_000;
+/** The leader sorts all keys for a page, if it is the first one that it serves. */
+const PAGE_MS_MAX = 300_000;
+/** Below the limit on a message that most gRPC clients have. */
+const BLOB_BYTES_MAX = 1024 * 1024;
+
+export class SnapshotCalls {
+  readonly #options: SnapshotCallsOptions;
+  readonly #running = new Map<string, number>();
+
+  constructor(options: SnapshotCallsOptions) {
+    this.#options = options;
+  }
+
+  async snapshot(sink: Stream['sink'], call: EtcdCall): Promise<void> {
+    const { keyspace } = call;
+    const count = (change: number): number => {
+      const running = (this.#running.get(keyspace) ?? 0) + change;
+      if (running === 0) this.#running.delete(keyspace);
+      else this.#running.set(keyspace, running);
+      return running;
+    };
+    try {
+      if (count(1) > SNAPSHOTS_MAX) throw etcdError('tooManyRequests');
+      await sendSnapshot({ ...this.#options, call, sink });
+    } finally {
+      count(-1);
+    }
+  }
+}
+
+async function sendSnapshot(stream: Stream): Promise<void> {
+  const { clock, router, sink } = stream;
+  const cursor = new RangeCursor(router, { request: ALL_BY_REVISION });
+  const readPage = <Result>(
+    use: (page: Awaited<ReturnType<RangeCursor['next']>>) => Result,
+  ): Promise<Result> =>
+    runBudgeted(stream, async (context) =>
+      use(await cursor.next({ ...context, deadline: clock.now() + PAGE_MS_MAX })),
+    );
+  const { header, value: first } = await readPage((page) => page);
+  const ttls = await readTtls(stream);
+  const writer = new SnapshotWriter({
+    revision: header.revision,
+    keys: first.count,
+    encodedBytes: first.encodedBytes || first.totalBytes,
+    leases: ttls.size + Math.min(first.count, LEASES_MAX),
+  });
+  const send = (part: Uint8Array): void => {
+    for (let at = 0; at < part.length; at += BLOB_BYTES_MAX) {
+      const blob = part.subarray(at, at + BLOB_BYTES_MAX);
+      const remainingBytes = writer.remainingBytes + part.length - at - blob.length;
+      sink.send({ header, blob, remainingBytes });
+    }
+  };
+  const sendKeys = (keys: readonly KeyValue[]): void => {
+    // A lease that has ended since the revision must exist, or etcd would keep its keys forever.
+    for (const { lease } of keys)
+      if (lease !== 0n && !ttls.has(lease)) ttls.set(lease, TTL_SECONDS_MIN);
+    for (const part of writer.add(keys)) send(part);
+  };
+  for (const part of writer.start()) send(part);
+  sendKeys(first.kvs.splice(0));
+  while (!cursor.isDone) {
+    await untilReady(stream);
+    await readPage(({ value }) => sendKeys(value.kvs));
+  }
+  for (const part of writer.finish(Array.from(ttls, ([id, ttlSeconds]) => ({ id, ttlSeconds })))) {
+    await untilReady(stream);
+    send(part);
+  }
+}
+
+async function readTtls(stream: Stream): Promise<Map<bigint, number>> {
+  const { value } = await runBudgeted(stream, (context) =>
+    stream.router.read({ case: 'leases', value: true }, 'leases', context),
+  );
+  return new Map(value.leases.map(({ id, ttlSeconds }) => [id, ttlSeconds]));
+}
+
+async function untilReady({ clock, call, sink }: Stream): Promise<void> {
+  const ready = sink.ready();
+  if (ready !== undefined) {
+    await new Promise<void>((resolve, reject) => {
+      const text = 'The client has not read the snapshot for a minute';
+      const timer = clock.after(STALL_MS_MAX, () => reject(new EtcdError(CODE.unavailable, text)));
+      void ready.then(() => timer.cancel()).then(resolve);
+    });
+  }
+  if (call.signal.aborted) throw etcdError('stopped');
+}

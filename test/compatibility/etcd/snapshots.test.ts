@@ -1,0 +1,186 @@
+// Moves data between a keyspace and real etcds, as snapshots and as a member's `db` file.
+
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { after, type TestContext, test } from 'node:test';
+import { promisify } from 'node:util';
+import { findFreePorts } from '../../harness/free-ports.ts';
+import { callJson } from '../../harness/http-calls.ts';
+import { mkv } from '../../harness/local-cluster.ts';
+import { startCommand } from '../../harness/started-processes.ts';
+import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
+import { until } from '../../harness/until.ts';
+import { createKeyspace, startCluster } from './cluster.ts';
+import { GO_MODULE, go } from './go-tests.ts';
+import { condaInstall, run } from './programs.ts';
+
+interface Server {
+  readonly url: string;
+  readonly keyspace?: string;
+}
+
+interface Release {
+  readonly etcd: string;
+  /** In 3.4 it is `etcdctl`. */
+  readonly etcdutl: string;
+}
+
+const directory = await makeDirectory();
+after(() => removeDirectory(directory));
+const etcdctl = await go('tool', '-C', GO_MODULE, '-n', 'etcdctl');
+const endpoints = await startCluster();
+const source = { url: endpoints[0] ?? '' };
+await createKeyspace(endpoints, 'default');
+
+const RELEASES: Readonly<Record<string, () => Promise<Release>>> = {
+  '3.4': async () => {
+    const prefix = join(directory, 'conda');
+    const etcd = await condaInstall({ name: 'etcd', version: '3.4.16', directory: prefix });
+    return { etcd, etcdutl: `${etcd}ctl` };
+  },
+  '3.5': () => buildRelease(`${GO_MODULE}-3.5`),
+  '3.7': () => buildRelease(GO_MODULE),
+};
+
+const base64 = (text: string) => Buffer.from(text).toString('base64');
+const ALL = { key: base64('\0'), range_end: base64('\0') };
+const putOf = (key: string, value: string, lease = '0') => ({
+  request_put: { key: base64(key), value: base64(value), lease },
+});
+
+async function buildRelease(module: string): Promise<Release> {
+  const build = (name: string) => go('tool', '-C', module, '-n', `go.etcd.io/etcd/${name}/v3`);
+  return { etcd: await build('server'), etcdutl: await build('etcdutl') };
+}
+
+// biome-ignore lint/suspicious/noExplicitAny: the responses of etcd's gateway
+function post({ url, keyspace }: Server, path: string, body: object = {}): Promise<any> {
+  const headers = keyspace === undefined ? {} : { 'matrixkv-keyspace': keyspace };
+  return callJson(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), headers });
+}
+
+/** Ends with a delete, so that no key has the newest revision. */
+async function write(server: Server, { prefix, lease }: { prefix: string; lease: string }) {
+  await post(server, 'lease/grant', { ID: lease, TTL: 3600 });
+  for (let batch = 0; batch < 40; batch += 1) {
+    const key = (at: number) => `${prefix}/${(batch * 70 + at) % 2000}`;
+    const success = Array.from({ length: 100 }, (_, at) =>
+      putOf(key(at), `${batch}`.repeat(at * 3), at % 9 === 0 ? lease : '0'),
+    );
+    await post(server, 'kv/txn', { success });
+  }
+  await post(server, 'kv/txn', { success: [putOf(`${prefix}/large`, 'x'.repeat(1_400_000))] });
+  await post(server, 'kv/deleterange', { key: base64('a/3'), range_end: base64('a/4') });
+  await post(server, 'kv/deleterange', { key: base64(`${prefix}/5`) });
+}
+
+async function contentOf(server: Server, revision = 0) {
+  const { kvs } = await post(server, 'kv/range', { ...ALL, revision });
+  const ids: string[] = (await post(server, 'lease/leases')).leases.map(({ ID }: never) => ID);
+  const leases = ids.sort().map(async (ID) => {
+    const { grantedTTL, keys = [] } = await post(server, 'lease/timetolive', { ID, keys: true });
+    return { ID, grantedTTL, keys: keys.sort() };
+  });
+  return { kvs, leases: await Promise.all(leases) };
+}
+
+async function save({ url }: Server, name: string): Promise<string> {
+  const file = join(directory, name);
+  await run([etcdctl, `--endpoints=${url}`, '--dial-timeout=60s', 'snapshot', 'save', file]);
+  return file;
+}
+
+async function restore(t: TestContext, release: Release, args: readonly string[]) {
+  const port = await findFreePorts(2);
+  const [url, peerUrl] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
+  const data = join(directory, `etcd-${port}`);
+  const member = [
+    `--data-dir=${data}`,
+    `--initial-cluster=default=${peerUrl}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+  ];
+  await run([release.etcdutl, 'snapshot', 'restore', ...args, ...member]);
+  const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
+  const etcd = startCommand([release.etcd, ...member, ...urls, `--listen-peer-urls=${peerUrl}`]);
+  const stop = () => {
+    etcd.signal('SIGTERM');
+    return etcd.ended;
+  };
+  t.after(stop);
+  await until({ what: 'etcd serves', withinMs: 60_000 }, () =>
+    post({ url }, 'kv/range', { key: ALL.key }).then(
+      () => '',
+      (error) => `${error}: ${etcd.output()}`,
+    ),
+  );
+  return { url, stop, db: join(data, 'member/snap/db') };
+}
+
+async function statusOf({ etcdutl }: Release, file: string): Promise<{ revision: number }> {
+  const args = ['snapshot', 'status', file, '--write-out=json'];
+  return JSON.parse((await promisify(execFile)(etcdutl, args)).stdout);
+}
+
+const copy = (name: string, file: string) =>
+  mkv('keyspace', 'copy', name, '--from', file, '--endpoint', source.url);
+const revisionOf = async (server: Server) =>
+  Number((await post(server, 'kv/range', { key: ALL.key })).header.revision);
+
+await write(source, { prefix: 'a', lease: '5' });
+
+for (const [version, install] of Object.entries(RELEASES))
+  test(`etcd ${version} serves the snapshot of a keyspace, and a keyspace its files`, async (t) => {
+    const release = await install();
+    let isSaving = true;
+    const writer = (async () => {
+      while (isSaving) await post(source, 'kv/txn', { success: [putOf('busy', 'v')] });
+    })();
+    const file = await save(source, `keyspace-${version}.db`).finally(() => {
+      isSaving = false;
+    });
+    await writer;
+    const { revision } = await statusOf(release, file);
+    const etcd = await restore(t, release, [file]);
+    assert.equal(await revisionOf(etcd), revision);
+    assert.deepEqual(await contentOf(etcd), await contentOf(source, revision));
+    await assert.rejects(post(etcd, 'kv/range', { ...ALL, revision: revision - 1 }), /compacted/);
+
+    // etcd changes the large leaves of the file, and keeps some history.
+    await write(etcd, { prefix: 'b', lease: '9007199254740993' });
+    await post(etcd, 'kv/compaction', { revision: await revisionOf(etcd), physical: true });
+    await write(etcd, { prefix: 'a', lease: '7' });
+    const expected = await contentOf(etcd);
+    const snapshot = await save(etcd, `etcd-${version}.db`);
+    await statusOf(release, snapshot);
+    await etcd.stop();
+    for (const [kind, path] of Object.entries({ snapshot, member: etcd.db })) {
+      const keyspace = `${kind}-${version.replace('.', '')}`;
+      const { code, output } = await copy(keyspace, path);
+      assert.equal(code, 0, output);
+      assert.deepEqual(await contentOf({ ...source, keyspace }), expected);
+    }
+  });
+
+test('`--bump-revision` counts from the revision of the keyspace', async (t) => {
+  const release = await buildRelease(GO_MODULE);
+  // Only here, because etcd 3.4 loses a lease with a negative id when it starts (etcd#12535).
+  await write(source, { prefix: 'c', lease: '-8' });
+  const [file, revision] = [await save(source, 'bumped.db'), await revisionOf(source)];
+  const etcd = await restore(t, release, [file, '--bump-revision=1000', '--mark-compacted']);
+  assert.equal(await revisionOf(etcd), revision + 1000);
+  assert.deepEqual(await contentOf(etcd), await contentOf(source));
+  await etcd.stop();
+  assert.match((await copy('bumped', etcd.db)).output, new RegExp(`revision ${revision + 1000} `));
+  assert.deepEqual(await contentOf({ ...source, keyspace: 'bumped' }), await contentOf(source));
+});
+
+test('a corrupt snapshot creates no keyspace', async () => {
+  const file = await save(source, 'corrupt.db');
+  const bytes = await readFile(file);
+  await writeFile(file, bytes.fill(1, 500_000, 500_001));
+  const { code, output } = await copy('corrupt', file);
+  assert.deepEqual([code, /does not match the hash/.test(output)], [2, true], output);
+  await assert.rejects(callJson(`${source.url}/v1/keyspaces/corrupt`), /does not exist/);
+});
