@@ -175,8 +175,8 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: THREAD,
-        replace: 'const queue = this.#queues.get(keyspace);',
-        by: "keyspace = ''; const queue = this.#queues.get(keyspace);",
+        replace: 'const lanes = this.#queues.get(keyspace);',
+        by: "keyspace = ''; const lanes = this.#queues.get(keyspace);",
       },
       // The leader's queue of costly reads would keep that queue short.
       {

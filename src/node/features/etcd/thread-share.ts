@@ -14,12 +14,15 @@ export interface ThreadShareOptions {
 /** Runs within the slice. Returns true once it has settled its promise. */
 type Job = (slice: Slice) => boolean;
 
+/** `long` is for work of seconds, which the keyspace's other reads and watches must not await. */
+export type Lane = 'short' | 'long';
+
 const SLICE = { costMax: 1024 * 1024, msMax: 10 };
 
 export class ThreadShare {
   readonly #options: ThreadShareOptions;
-  /** The jobs of each keyspace that has some left, oldest first. */
-  readonly #queues = new Map<string, Set<Job>>();
+  /** The jobs of each keyspace and lane that has some left, oldest first. */
+  readonly #queues = new Map<string, Map<Lane, Set<Job>>>();
   #immediate: Slice;
   #isScheduled = false;
 
@@ -28,8 +31,8 @@ export class ThreadShare {
     this.#immediate = new Slice(options.clock, SLICE);
   }
 
-  /** A keyspace runs one job at a time, which bounds the memory of its unfinished work. */
-  run<Result>(keyspace: string, steps: Steps<Result>): Promise<Result> {
+  /** A keyspace runs one job of a lane at a time, which bounds the memory of unfinished work. */
+  run<Result>(keyspace: string, steps: Steps<Result>, lane: Lane = 'short'): Promise<Result> {
     return new Promise((resolve, reject) => {
       const job: Job = (slice) => {
         const { spentMs } = slice;
@@ -44,9 +47,10 @@ export class ThreadShare {
         }
         return true;
       };
-      const queue = this.#queues.get(keyspace);
-      if (queue === undefined && !this.#immediate.isOver && job(this.#immediate)) return;
-      this.#queues.set(keyspace, (queue ?? new Set<Job>()).add(job));
+      const lanes = this.#queues.get(keyspace);
+      if (lanes === undefined && !this.#immediate.isOver && job(this.#immediate)) return;
+      const jobs = (lanes?.get(lane) ?? new Set<Job>()).add(job);
+      this.#queues.set(keyspace, (lanes ?? new Map<Lane, Set<Job>>()).set(lane, jobs));
       this.#schedule();
     });
   }
@@ -63,16 +67,23 @@ export class ThreadShare {
   #runQueues(): void {
     const { clock } = this.#options;
     const { size } = this.#queues;
-    const part = { costMax: SLICE.costMax / size, msMax: SLICE.msMax / size };
     this.#immediate = new Slice(clock, SLICE);
-    for (const [keyspace, jobs] of this.#queues) {
-      const slice = new Slice(clock, part);
-      for (const job of jobs) {
-        if (job(slice)) jobs.delete(job);
-        if (slice.isOver) break;
+    for (const [keyspace, lanes] of this.#queues) {
+      const parts = size * lanes.size;
+      const part = { costMax: SLICE.costMax / parts, msMax: SLICE.msMax / parts };
+      for (const [lane, jobs] of lanes) {
+        runJobs(jobs, new Slice(clock, part));
+        if (jobs.size === 0) lanes.delete(lane);
       }
-      if (jobs.size === 0) this.#queues.delete(keyspace);
+      if (lanes.size === 0) this.#queues.delete(keyspace);
     }
     if (this.#queues.size > 0) this.#schedule();
+  }
+}
+
+function runJobs(jobs: Set<Job>, slice: Slice): void {
+  for (const job of jobs) {
+    if (job(slice)) jobs.delete(job);
+    if (slice.isOver) return;
   }
 }

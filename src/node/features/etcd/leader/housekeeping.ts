@@ -66,8 +66,8 @@ export class Housekeeping {
   #compaction: Mark | undefined;
   /** The revisions that paged reads still need, by reader, or else by the negated revision. */
   readonly #holds = new Map<number, Hold>();
-  /** The revision that the read in progress needs. A keyspace runs one at a time. */
-  reading = Number.POSITIVE_INFINITY;
+  /** The revisions that the reads in progress need. A keyspace runs at most two. */
+  readonly readings: number[] = [];
 
   constructor(replica: Replica<KeyspaceMachine>, options: HousekeepingOptions) {
     this.#replica = replica;
@@ -133,7 +133,7 @@ export class Housekeeping {
     if (this.#compaction === undefined || this.#compaction.revision <= trimmed)
       this.#compaction = { revision: goal, at: now };
     if (now - this.#compaction.at < TRIM_DELAY_MS) return undefined;
-    let revision = Math.min(this.#compaction.revision, this.reading);
+    let revision = Math.min(this.#compaction.revision, ...this.readings);
     this.#endCostlyHolds(revision);
     for (const hold of this.#holds.values()) revision = Math.min(revision, hold.revision);
     return revision > trimmed ? { case: 'trim', value: revision } : undefined;

@@ -5,7 +5,7 @@
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import { cancelled, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
-import { TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { RangeRequest_SortTarget, TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type {
   KeyspaceHistory,
   KeyspaceRange,
@@ -17,9 +17,9 @@ import { etcdError, failureOf } from '../etcd-error.ts';
 import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { checkRevision, planTransaction } from '../state/plan-transaction.ts';
-import { after, isBefore, type Position } from '../state/positions.ts';
+import { after, isBefore, type Position, rangeOf } from '../state/positions.ts';
 import { decodeTransaction, parseTransaction } from '../state/transaction.ts';
-import type { ThreadShare } from '../thread-share.ts';
+import type { Lane, ThreadShare } from '../thread-share.ts';
 import { estimateContinuations, estimateCost, estimateRangeCost } from './command-cost.ts';
 import { CostlyCalls, type WeighedCall } from './costly-calls.ts';
 import { readHistoryPage } from './history-page.ts';
@@ -50,7 +50,9 @@ export class KeyspaceReads {
   async run(call: Call): Promise<KeyspaceResponse> {
     const { shards, thread } = this.#options;
     const start = (leader: Leader): Promise<KeyspaceResponse> =>
-      this.#costly.run(weigh(leader, call), () => thread.run(call.name, this.#steps(leader, call)));
+      this.#costly.run(weigh(leader, call), () =>
+        thread.run(call.name, this.#steps(leader, call), laneOf(leader, call)),
+      );
     const leader = shards.readerAt(call);
     const position = positionOf(call);
     // Applied changes are committed, so a read of a position that is applied needs no quorum.
@@ -175,8 +177,8 @@ export class KeyspaceReads {
   *#holding<Value>(leader: Leader, position: Position, steps: Steps<Value>): Steps<Value> {
     const { machine } = leader;
     const { revisions } = machine;
-    const housekeeping = this.#options.housekeepingOf(leader);
-    housekeeping.reading = position.revision;
+    const { readings } = this.#options.housekeepingOf(leader);
+    readings.push(position.revision);
     try {
       for (;;) {
         if (machine.revisions !== revisions) throw leader.notLeader();
@@ -189,7 +191,7 @@ export class KeyspaceReads {
         yield next.value;
       }
     } finally {
-      housekeeping.reading = Number.POSITIVE_INFINITY;
+      readings.splice(readings.indexOf(position.revision), 1);
     }
   }
 }
@@ -198,6 +200,13 @@ export class KeyspaceReads {
 export function positionOf({ call: { case: type, value } }: Call): Position | undefined {
   if (type === 'range') return value.position;
   return type === 'history' ? after(value.lastRevision || (value.from?.revision ?? 0)) : undefined;
+}
+
+/** A sort of many keys, as for a snapshot, can take seconds. */
+function laneOf({ machine }: Leader, { call }: Call): Lane {
+  const request = call.case === 'range' ? call.value.request : undefined;
+  if (request === undefined || request.sortTarget === RangeRequest_SortTarget.KEY) return 'short';
+  return machine.revisions.index.estimateKeys(rangeOf(request)) > 0 ? 'long' : 'short';
 }
 
 function weigh(leader: Leader, call: Call): WeighedCall {

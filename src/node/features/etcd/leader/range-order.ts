@@ -60,11 +60,12 @@ export function* remainingKeys(query: PageQuery, source: RangeSource): Steps<Ite
     return matching(query, offset > 0 ? rest : range, revisions);
   }
   const orders = ORDERS.get(revisions) ?? new Map<string, Uint32Array>();
+  ORDERS.set(revisions, orders);
   const name = `${position.revision}.${position.subRevision}/${toMapKey(RangeRequest.encode(request))}`;
   const ids = orders.get(name) ?? Uint32Array.from(yield* sorted(query, source));
   const rest = ids.subarray(offset);
   if (fitsOnePage(rest, request, revisions)) orders.delete(name);
-  else ORDERS.set(revisions, orders.set(name, ids));
+  else orders.set(name, ids);
   forgetOldest(orders, ORDERS_MAX);
   return batchesOf(rest, revisions);
 }
