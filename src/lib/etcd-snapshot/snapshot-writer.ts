@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import { writeLeaseId } from '../api/keyspace/keyspace-codec.ts';
-import type { KeyspaceKey, KeyspaceLease } from '../api/keyspace/keyspace-service.ts';
+import type { KeyspaceKey } from '../api/keyspace/keyspace-service.ts';
 import { assert } from '../kernel/assert.ts';
 import { ByteWriter } from '../kernel/byte-codec.ts';
 import { EMPTY, utf8 } from '../kernel/bytes.ts';
@@ -64,21 +64,24 @@ export class SnapshotWriter {
     }
   }
 
-  *finish(leases: readonly KeyspaceLease[]): Generator<Uint8Array> {
-    yield* this.#hashed(this.#rest(leases));
+  /** Takes the TTL of each lease in seconds, by its id. */
+  *finish(ttls: ReadonlyMap<bigint, number>): Generator<Uint8Array> {
+    yield* this.#hashed(this.#rest(ttls));
     assert(this.remainingBytes === 0, 'A snapshot must have the size that it has announced');
     yield this.#hash.digest();
   }
 
-  *#rest(leases: readonly KeyspaceLease[]): Generator<Uint8Array> {
+  *#rest(ttls: ReadonlyMap<bigint, number>): Generator<Uint8Array> {
     const [file, revision] = [this.#file, this.#revision];
     // `etcdutl snapshot status` and `--bump-revision` take the revision from the last record. No
     // client can read or watch the empty key that this one deletes.
     yield* file.add({ key: this.#nextKey({ revision, isTombstone: true }), value: EMPTY });
     yield* file.endBucket(BUCKET.keys);
-    for (const { id, ttlSeconds } of leases.toSorted(compareIds)) {
+    // In the order of their bytes, in which negative ids come last.
+    for (const unsigned of BigUint64Array.from(ttls.keys()).sort()) {
+      const id = BigInt.asIntN(64, unsigned);
       const key = writeLeaseId(new ByteWriter(8), id).finish();
-      yield* file.add({ key, value: Lease.encode({ ID: id, TTL: ttlSeconds }) });
+      yield* file.add({ key, value: Lease.encode({ ID: id, TTL: ttls.get(id) }) });
     }
     yield* file.endBucket(BUCKET.leases);
     const value = writeRevisionKey({ revision, isTombstone: false }, 0);
@@ -104,9 +107,4 @@ export class SnapshotWriter {
       yield part;
     }
   }
-}
-
-/** In the order of their bytes, in which negative ids come last. */
-function compareIds(a: KeyspaceLease, b: KeyspaceLease): number {
-  return Number(BigInt.asUintN(64, a.id) - BigInt.asUintN(64, b.id));
 }

@@ -29,7 +29,8 @@ function write(keys: readonly KeyspaceKey[], revision = 1e13): Buffer {
   const encodedBytes = keys.reduce((sum, one) => sum + KeyValue.encode(one).length, 0);
   const writer = new SnapshotWriter({ revision, keys: keys.length, encodedBytes, leases: 3 });
   const sizeBytes = writer.remainingBytes + 32;
-  const bytes = Buffer.concat([...writer.start(), ...writer.add(keys), ...writer.finish(LEASES)]);
+  const ttls = new Map(LEASES.map(({ id, ttlSeconds }) => [id, ttlSeconds]));
+  const bytes = Buffer.concat([...writer.start(), ...writer.add(keys), ...writer.finish(ttls)]);
   assert.equal(bytes.length, sizeBytes);
   return bytes;
 }

@@ -18,7 +18,7 @@ import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 const { range, deleteRange, compact } = KV.methods;
 const { leaseGrant, leaseRevoke } = Lease.methods;
-const { cluster, create, status, begin, call, stream, put } = await startKeyspaces();
+const { cluster, admin, create, status, begin, call, stream, put } = await startKeyspaces();
 await create('k');
 
 async function fill(): Promise<void> {
@@ -106,4 +106,52 @@ test('a sorted range is sorted once, even if its last keys take several pages', 
   const scan = t.mock.method(KeyIndex.prototype, 'scan');
   const { kvs } = await call(range, { ...ALL, sortTarget: RangeRequest_SortTarget.MOD });
   assert.deepEqual([kvs.length, scan.mock.callCount()], [6, 1]);
+});
+
+test('a snapshot fails if its keyspace is replaced before it has the leases', async (t) => {
+  await create('replaced');
+  const { read } = KeyspaceRouter.prototype;
+  const [reached, replaced] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  t.mock.method(KeyspaceRouter.prototype, 'read', async function (this: never, ...args: never[]) {
+    if (args[1] === 'leases') {
+      reached.resolve();
+      await replaced.promise;
+    }
+    return await Reflect.apply(read, this, args);
+  });
+  const snapshot = stream(Maintenance.methods.snapshot, { keyspace: 'replaced' });
+  snapshot.send({});
+  await cluster.settle(reached.promise);
+  await admin((keyspaces, limit) => keyspaces.delete('replaced', limit));
+  await create('replaced');
+  replaced.resolve();
+  await assert.rejects(cluster.settle(snapshot.ended), /compacted/);
+});
+
+test('a read of one key does not wait until the keys of a snapshot are sorted', async (t) => {
+  const target = { keyspace: 'many' };
+  await create('many');
+  for (let batch = 0; batch < 12; batch += 1) {
+    const success = Array.from({ length: 100 }, (_, at) => ({
+      request: { case: 'requestPut', value: { key: utf8(`${batch}/${at}`) } } as const,
+    }));
+    await call(KV.methods.txn, { success }, target);
+  }
+  const { scan } = KeyIndex.prototype;
+  let [isSorting, isSlow] = [false, true];
+  t.mock.method(KeyIndex.prototype, 'scan', function* (this: never, ...args: never[]) {
+    if (!isSorting) {
+      isSorting = true;
+      for (let step = 0; isSlow && step < 100_000; step += 1) yield { changes: [], cost: 2 ** 20 };
+      isSlow = false;
+    }
+    yield* Reflect.apply(scan, this, args);
+  });
+  const snapshot = stream(Maintenance.methods.snapshot, target);
+  snapshot.send({});
+  await cluster.until(() => isSorting, 'the leader sorts');
+  assert.equal((await call(range, { key: utf8('0/0') }, target)).count, 1);
+  assert.ok(isSlow);
+  isSlow = false;
+  await cluster.settle(snapshot.ended);
 });

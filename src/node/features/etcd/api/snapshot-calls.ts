@@ -32,7 +32,7 @@ const ALL_BY_REVISION = rangeRequest({
   sortTarget: RangeRequest_SortTarget.MOD,
   sortOrder: RangeRequest_SortOrder.ASCEND,
 });
-/** For each keyspace on a node. Each holds the leases and a leaf outside the memory budget. */
+/** For each keyspace on a node. Each holds the leases and a page outside the memory budget. */
 const SNAPSHOTS_MAX = 2;
 /** The leader keeps the revision no longer either. */
 const STALL_MS_MAX = 60_000;
@@ -69,19 +69,17 @@ export class SnapshotCalls {
 async function sendSnapshot(stream: Stream): Promise<void> {
   const { clock, router, sink } = stream;
   const cursor = new RangeCursor(router, { request: ALL_BY_REVISION });
-  const readPage = <Result>(
-    use: (page: Awaited<ReturnType<RangeCursor['next']>>) => Result,
-  ): Promise<Result> =>
-    runBudgeted(stream, async (context) =>
-      use(await cursor.next({ ...context, deadline: clock.now() + PAGE_MS_MAX })),
-    );
-  const { header, value: first } = await readPage((page) => page);
-  const ttls = await readTtls(stream);
+  // The page is sent after the step, because a sink may wait in it for a client that has stalled.
+  const readPage = (): ReturnType<RangeCursor['next']> =>
+    runBudgeted(stream, (step) => cursor.next({ ...step, deadline: clock.now() + PAGE_MS_MAX }));
+  const { header, value: first } = await readPage();
+  const ttls = await readTtls(stream, header.clusterId);
+  const leasesMax = ttls.size + Math.min(first.count, LEASES_MAX);
   const writer = new SnapshotWriter({
     revision: header.revision,
     keys: first.count,
     encodedBytes: first.encodedBytes || first.totalBytes,
-    leases: ttls.size + Math.min(first.count, LEASES_MAX),
+    leases: leasesMax,
   });
   const send = (part: Uint8Array): void => {
     for (let at = 0; at < part.length; at += BLOB_BYTES_MAX) {
@@ -94,24 +92,28 @@ async function sendSnapshot(stream: Stream): Promise<void> {
     // A lease that has ended since the revision must exist, or etcd would keep its keys forever.
     for (const { lease } of keys)
       if (lease !== 0n && !ttls.has(lease)) ttls.set(lease, TTL_SECONDS_MIN);
+    // Only a copy can have more leases than the limit, and they must all have ended just now.
+    if (ttls.size > leasesMax) throw etcdError('compacted');
     for (const part of writer.add(keys)) send(part);
   };
   for (const part of writer.start()) send(part);
   sendKeys(first.kvs.splice(0));
   while (!cursor.isDone) {
     await untilReady(stream);
-    await readPage(({ value }) => sendKeys(value.kvs));
+    sendKeys((await readPage()).value.kvs);
   }
-  for (const part of writer.finish(Array.from(ttls, ([id, ttlSeconds]) => ({ id, ttlSeconds })))) {
+  for (const part of writer.finish(ttls)) {
     await untilReady(stream);
     send(part);
   }
 }
 
-async function readTtls(stream: Stream): Promise<Map<bigint, number>> {
-  const { value } = await runBudgeted(stream, (context) =>
+async function readTtls(stream: Stream, keyspaceId: bigint): Promise<Map<bigint, number>> {
+  const { header, value } = await runBudgeted(stream, (context) =>
     stream.router.read({ case: 'leases', value: true }, 'leases', context),
   );
+  // The keyspace was deleted and created again.
+  if (header.clusterId !== keyspaceId) throw etcdError('compacted');
   return new Map(value.leases.map(({ id, ttlSeconds }) => [id, ttlSeconds]));
 }
 
