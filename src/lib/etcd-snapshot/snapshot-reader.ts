@@ -21,6 +21,8 @@ const GZIP_MAGIC = Uint8Array.of(0x1f, 0x8b);
 export class SnapshotReader {
   /** The SHA-256 of the database, in hexadecimal. */
   readonly hash: string;
+  /** Whether the file ends with that hash. */
+  readonly isVerified: boolean;
   readonly revision: number;
   readonly leases: readonly KeyspaceLease[];
   readonly isAuthEnabled: boolean;
@@ -34,6 +36,7 @@ export class SnapshotReader {
     const database = new BboltReader(file);
     this.#database = database;
     this.hash = checkHash(file);
+    this.isVerified = file.size % BLOCK_BYTES === HASH_BYTES;
     if (!database.has(BUCKET.keys) || !database.has(BUCKET.meta)) throw notOfEtcd();
     this.revision = revisionOf(database);
     this.leases = Array.from(database.entries(BUCKET.leases), ({ value }) => {

@@ -2,6 +2,7 @@
 // copy.
 
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -208,11 +209,13 @@ test('a copy from a file rejects a corrupt one, and names what it leaves out', a
   const args = copy('filed', '--from', file);
   await fails(args, 2, /needs a file that exists, or an address/);
   await fails(copy('filed', '--from', directory), 2, /not a regular file.*member\/snap\/db/);
+  execFileSync('mkfifo', [join(directory, 'pipe')]);
+  await fails(copy('filed', '--from', join(directory, 'pipe')), 2, /not a regular file/);
   await writeFile(file, memberFile().subarray(0, 16_384));
   await fails(args, 2, /Cannot copy .*, because it is truncated/);
   assert.equal(await statusOf('filed'), undefined);
   await writeFile(file, memberFile());
-  await fails(args, 0, /has users and roles, which a copy leaves out/);
+  await fails(args, 0, /has no hash.*has users and roles, which a copy leaves out/s);
   const { keys, leases } = await contentOf('filed');
   assert.deepEqual([keys.length, leases.length], [63, 1]);
   await fails(args, 1, /its copy from etcd file \w+ at revision 70 .*is complete/);

@@ -21,13 +21,13 @@ export async function copyFrom(
   settings: Partial<KeyspaceSettings>,
 ): Promise<CopyResult> {
   const { location } = request;
-  const isAddress = location.includes('://') || /^[^/]*:\d+\/?$/.test(location);
+  const isFile = existsSync(location);
   // The message does not quote the text, because it may be an address with a password.
-  if (!isAddress && !existsSync(location)) {
+  if (!isFile && !/:\/\/|^[^/]*:\d+\/?$/.test(location)) {
     const text = '--from needs a file that exists, or an address such as http://127.0.0.1:2379';
     throw new CliError('usage', text);
   }
-  using etcd = isAddress ? await connect(request) : new SnapshotFile(location);
+  using etcd = isFile ? new SnapshotFile(location) : await connect(request);
   return await copyFromEtcd({ ...request, etcd }, settings);
 }
 

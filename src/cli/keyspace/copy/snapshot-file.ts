@@ -1,6 +1,6 @@
 // A snapshot of etcd, or a member's `db` file, as the source of a copy.
 
-import { closeSync, fstatSync, openSync, readSync, type Stats } from 'node:fs';
+import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { truncated } from '../../../lib/etcd-snapshot/bbolt-reader.ts';
@@ -12,11 +12,12 @@ import { CliError } from '../../exit-codes.ts';
 import { type CopySource, type Page, type SourceSummary, sizeOf } from './copy.ts';
 
 const PAGE = { itemsMax: 1000, bytesMax: 1024 * 1024 };
-const NOT_A_FILE = "it is not a regular file: name a snapshot, or a member's member/snap/db";
+const NOT_A_FILE =
+  "it is not a regular file: name a snapshot on disk, or a member's member/snap/db";
 const IN_USE = 'it is being written: stop its etcd, or use `etcdctl snapshot save`';
 
 export class SnapshotFile implements CopySource, Disposable {
-  /** What a copy of the file leaves out. */
+  /** What a copy of the file may lack. */
   readonly warnings: string[] = [];
   readonly #path: string;
   readonly #descriptor: number;
@@ -29,7 +30,8 @@ export class SnapshotFile implements CopySource, Disposable {
   constructor(path: string) {
     this.#path = path;
     try {
-      this.#descriptor = openSync(path, 'r');
+      // Opening a named pipe would otherwise wait for a writer.
+      this.#descriptor = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
     } catch (error) {
       throw unreadable(path, error);
     }
@@ -95,6 +97,10 @@ export class SnapshotFile implements CopySource, Disposable {
       if (!this.#leaseIds.has(lease)) orphans += 1;
     }
     if (this.hasChanged) throw new DecodeError(IN_USE);
+    if (!this.#reader.isVerified) {
+      const text = `${this.description} has no hash, so corrupt values go unnoticed. If its member was not stopped gracefully, it may lack the last writes`;
+      this.warnings.push(text);
+    }
     if (orphans > 0) {
       const text = `${this.description} lacks the lease of ${counted(orphans, 'key')}. Such a key never expires, as in etcd`;
       this.warnings.push(text);
