@@ -207,7 +207,7 @@ test('a copy from a file rejects a corrupt one, and names what it leaves out', a
   context.after(() => removeDirectory(directory));
   const file = join(directory, '2027-01-03T10:15');
   const args = copy('filed', '--from', file);
-  await fails(args, 2, /needs a file that exists, or an address/);
+  await fails(args, 2, /needs a file that exists, or one address/);
   await fails(copy('filed', '--from', directory), 2, /not a regular file.*member\/snap\/db/);
   execFileSync('mkfifo', [join(directory, 'pipe')]);
   await fails(copy('filed', '--from', join(directory, 'pipe')), 2, /not a regular file/);

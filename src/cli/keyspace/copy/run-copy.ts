@@ -24,7 +24,8 @@ export async function copyFrom(
   const isFile = existsSync(location);
   // The message does not quote the text, because it may be an address with a password.
   if (!isFile && !/:\/\/|^[^/]*:\d+\/?$/.test(location)) {
-    const text = '--from needs a file that exists, or an address such as http://127.0.0.1:2379';
+    const text =
+      '--from needs a file that exists, or one address with a port, such as http://127.0.0.1:2379';
     throw new CliError('usage', text);
   }
   using etcd = isFile ? new SnapshotFile(location) : await connect(request);
