@@ -67,6 +67,11 @@ export function readMeta(page: Buffer): Meta {
   };
 }
 
+/** The offset in a page. With the number of elements, it is where their data begins. */
+export function elementAt(index: number): number {
+  return PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
+}
+
 export function writeNumber(bytes: Buffer, value: number, at: number): void {
   bytes.writeBigUInt64LE(BigInt(value), at);
 }

@@ -8,6 +8,7 @@ import {
   BUCKET_FLAG,
   ELEMENT_BYTES,
   type Entry,
+  elementAt,
   META_BYTES,
   type Meta,
   PAGE_HEADER_BYTES,
@@ -77,9 +78,8 @@ export class BboltReader {
     if (page.length < PAGE_HEADER_BYTES || depth > DEPTH_MAX) throw invalid('a tree');
     const name = `page ${readNumber(page, 0)}`;
     const [type, count] = [page.readUInt16LE(8), page.readUInt16LE(10)];
-    const end = PAGE_HEADER_BYTES + count * ELEMENT_BYTES;
     const isLeaf = type === PAGE_TYPE.leaf;
-    if (end > page.length || !(isLeaf || (type === PAGE_TYPE.branch && count > 0)))
+    if (elementAt(count) > page.length || !(isLeaf || (type === PAGE_TYPE.branch && count > 0)))
       throw invalid(name);
     // bbolt stores the data directly after the elements, which reveals a wrong count.
     if (
@@ -87,7 +87,8 @@ export class BboltReader {
       page.readUInt32LE(PAGE_HEADER_BYTES + (isLeaf ? 4 : 0)) !== count * ELEMENT_BYTES
     )
       throw invalid(name);
-    for (let at = end - ELEMENT_BYTES; at >= PAGE_HEADER_BYTES; at -= ELEMENT_BYTES) {
+    for (let index = count - 1; index >= 0; index -= 1) {
+      const at = elementAt(index);
       if (!isLeaf) {
         yield* this.#descend(this.#page(readNumber(page, at + 8), walk), walk, depth + 1);
         continue;

@@ -15,6 +15,7 @@ import {
   BUCKET_FLAG,
   ELEMENT_BYTES,
   type Entry,
+  elementAt,
   PAGE_HEADER_BYTES,
   PAGE_TYPE,
   writeMeta,
@@ -146,8 +147,4 @@ export class BboltWriter {
     this.#nextPage += pages;
     return page;
   }
-}
-
-function elementAt(index: number): number {
-  return PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
 }
