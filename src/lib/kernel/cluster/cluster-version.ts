@@ -56,7 +56,7 @@ export const WRITE_GROUP_VERSION = 15;
 export const FOLLOWER_READ_VERSION = 15;
 
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 15;
+export const SUPPORTED_CLUSTER_VERSION = 16;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {
