@@ -1507,7 +1507,9 @@ paths:
       operationId: listKeyspaces
       x-permission: monitor
       summary: Lists the keyspaces by name
-      description: It needs a quorum of each keyspace.
+      description: Without `partial`, it fails unless each keyspace has a quorum.
+      parameters:
+        - { name: partial, in: query, description: Names the keyspaces that do not respond instead of failing., schema: { type: boolean } }
       responses:
         '200':
           description: The keyspaces.
@@ -1519,6 +1521,17 @@ paths:
                 unevaluatedProperties: false
                 properties:
                   keyspaces: { type: array, items: { $ref: '#/components/schemas/Keyspace' } }
+                  unavailable:
+                    type: array
+                    description: Only with `partial`. These keyspaces are not in the other list.
+                    items:
+                      type: object
+                      required: [name, shardId, reason]
+                      unevaluatedProperties: false
+                      properties:
+                        name: { $ref: '#/components/schemas/KeyspaceName' }
+                        shardId: { $ref: '#/components/schemas/Id' }
+                        reason: { type: string }
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
@@ -1563,8 +1576,9 @@ paths:
     get:
       tags: [keyspaces]
       operationId: getKeyspace
-      x-permission: monitor
+      x-permission: authenticated
       summary: The settings, size and revision of a keyspace
+      description: Needs `monitor`, or the permission for this keyspace.
       responses:
         '200':
           description: The keyspace.
@@ -1621,11 +1635,11 @@ paths:
     get:
       tags: [keyspaces]
       operationId: readKeyspace
-      x-permission: admin
+      x-permission: authenticated
       summary: Reads one page of keys, of about 1 MiB
       description: |
         The first page has neither `revision` nor `after`, and is read at the newest revision. The leader keeps that revision for a
-        minute after each page. Responds with 410 if it is lost nevertheless.
+        minute after each page. Responds with 410 if it is lost nevertheless. Needs `admin`, or the permission for this keyspace.
       responses:
         '200':
           description: |
@@ -1645,8 +1659,9 @@ paths:
     get:
       tags: [keyspaces]
       operationId: readKeyspaceLeases
-      x-permission: admin
+      x-permission: authenticated
       summary: Reads the current leases
+      description: Needs `admin`, or the permission for this keyspace.
       responses:
         '200':
           description: The number of leases, and the signed id and the TTL in seconds of each. Numbers are encoded as in a page of keys.

@@ -6,6 +6,7 @@ import {
   decodeKeyspacePage,
   encodeKeyspaceContent,
   readKeyspaceStatus,
+  readKeyspaceSurvey,
 } from '../../lib/api/keyspace/keyspace-codec.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import type {
@@ -36,7 +37,7 @@ export function httpKeyspaceService(
   const send = stickyCaller(target, clock);
   const call = (request: ApiRequest, limit: WaitLimit): Promise<Uint8Array> =>
     send(request, limit).catch(explainMissingRoute('UNSUPPORTED', OLDER_RELEASE));
-  return {
+  const service: KeyspaceService = {
     list: async (limit) => {
       try {
         const body = await call({ method: 'GET', path: PATH }, limit);
@@ -45,6 +46,16 @@ export function httpKeyspaceService(
         // A cluster cannot have keyspaces while one of its nodes lacks them.
         if (error instanceof MatrixError && error.text === OLDER_RELEASE) return [];
         throw error;
+      }
+    },
+    survey: async (limit) => {
+      try {
+        const body = await call({ method: 'GET', path: `${PATH}?partial=true` }, limit);
+        return decode(() => readKeyspaceSurvey(jsonOf(body)));
+      } catch (error) {
+        const { text } = MatrixError.from(error);
+        if (text !== OLDER_RELEASE && !text.startsWith('Unknown parameter')) throw error;
+        return { keyspaces: await service.list(limit), unavailable: [] };
       }
     },
     status: async (name, limit) =>
@@ -86,6 +97,7 @@ export function httpKeyspaceService(
       await call({ ...IDEMPOTENT_POST, path }, limit);
     },
   };
+  return service;
 }
 
 /** A name such as `..` would otherwise select another route. */

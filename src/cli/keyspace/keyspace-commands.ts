@@ -33,6 +33,7 @@ Examples:
   mkv keyspace set shop --retention 10m --max-request-bytes 4MiB
   mkv keyspace copy shop2 --from http://10.0.0.1:2379`;
 
+const STATUS_HEADS = ['NAME', 'STATE', 'REVISION', 'KEYS', 'LEASES', 'SIZE', 'QUOTA', 'RETENTION'];
 const USAGE_HEADS = ['REQUESTS', 'THREAD', 'MEMORY', 'WATCHES'];
 const LIMIT_HEADS = ['MAX-REQUEST', 'MAX-OPS', 'INDEX', 'FULL'];
 
@@ -82,22 +83,39 @@ async function runCreate(
 async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
   const { service, api, limit } = await keyspacesOf(options, context);
-  const keyspaces = await service.list(limit());
+  const { keyspaces, unavailable } = await service.survey(limit());
   const report = await api.keyspaceUsage();
   if (report !== undefined && report.unreachable.length > 0)
     terminal.note(
       `Warning: the usage omits ${report.unreachable.join(', ')}, which did not respond`,
     );
   for (const one of keyspaces) warnAboutLimits(one, terminal);
+  for (const { name, reason } of unavailable)
+    terminal.note(`Warning: keyspace ${name} is unavailable: ${reason}`);
+  const all = [
+    ...keyspaces,
+    ...unavailable.map((one) => ({ ...one, phase: 'unavailable' as const })),
+  ].sort((a, b) => (a.name < b.name ? -1 : 1));
   const usage = ({ name }: KeyspaceStatus): KeyspaceUsage | undefined =>
     report && usageOf(name, report.keyspaces);
   if (options.output === 'json')
     return printJson(
       terminal,
-      keyspaces.map((one) => ({ ...one, ...usage(one), full: one.full })),
+      all.map((one) =>
+        one.phase === 'unavailable' ? one : { ...one, ...usage(one), full: one.full },
+      ),
     );
-  const heads = ['NAME', 'STATE', 'REVISION', 'KEYS', 'LEASES', 'SIZE', 'QUOTA', 'RETENTION'];
-  const rows = keyspaces.map((one) => [
+  const heads = [...STATUS_HEADS, ...USAGE_HEADS, ...LIMIT_HEADS];
+  const rows = all.map((one) =>
+    one.phase === 'unavailable'
+      ? [one.name, one.phase, ...heads.slice(2).map(() => '')]
+      : [...statusCells(one), ...usageCells(usage(one)), ...limitCells(one)],
+  );
+  terminal.out(formatTable(heads, rows));
+}
+
+function statusCells(one: KeyspaceStatus): readonly (string | number)[] {
+  return [
     one.name,
     one.phase,
     one.revision,
@@ -106,10 +124,7 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
     formatSize(one.sizeBytes),
     formatSize(one.quotaBytes),
     one.retentionMs === 0 ? 'unlimited' : formatRetention(one.retentionMs),
-    ...usageCells(usage(one)),
-    ...limitCells(one),
-  ]);
-  terminal.out(formatTable([...heads, ...USAGE_HEADS, ...LIMIT_HEADS], rows));
+  ];
 }
 
 /** The last two are empty for an earlier release. */

@@ -286,6 +286,7 @@ const CALLS: readonly Call[] = [
   restoreStep('policy', '{"revision":0,"roles":[],"users":[],"tokens":[]}'),
   restoreStep('finish'),
   { method: 'GET', path: '/v1/keyspaces', status: 200 },
+  { method: 'GET', path: '/v1/keyspaces', url: '/v1/keyspaces?partial=true', status: 200 },
   { method: 'POST', path: '/v1/keyspaces', init: { body: '{"name":"a"}' }, status: 201 },
   aboutA('GET', KEYSPACE),
   aboutA('POST', `${KEYSPACE}/configure`, '{"retentionMs":0}'),

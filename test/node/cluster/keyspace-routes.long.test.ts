@@ -21,6 +21,7 @@ const { admin, cluster } = await startKeyspaces();
 const node = await startMemoryNode({
   keyspaces: {
     list: () => admin((service, limit) => service.list(limit)),
+    survey: () => admin((service, limit) => service.survey(limit)),
     status: (name) => admin((service, limit) => service.status(name, limit)),
     create: (request) => admin((service, limit) => service.create(request, limit)),
     configure: (request) => admin((service, limit) => service.configure(request, limit)),
@@ -62,6 +63,7 @@ test('a keyspace is created, changed, listed and deleted over HTTP', async () =>
   const changed = await client.configure({ name: 'a', retentionMs: 0 }, soon());
   assert.deepEqual(changed, { ...created, retentionMs: 0 });
   assert.deepEqual(await client.list(soon()), [changed]);
+  assert.deepEqual(await client.survey(soon()), { keyspaces: [changed], unavailable: [] });
   await client.delete('a', soon());
   await assert.rejects(client.status('a', soon()), { code: 'NOT_FOUND' });
   await assert.rejects(client.delete('a', soon()), { code: 'NOT_FOUND' });
@@ -127,9 +129,20 @@ test('a node of an older release lists no keyspaces, and other calls name the ca
   const { status, body } = unknownPathResponse('/v1/keyspaces');
   const older = httpKeyspaceService({ endpoints: [(await startServer(status, String(body))).url] });
   assert.deepEqual(await older.list(soon()), []);
+  assert.deepEqual(await older.survey(soon()), { keyspaces: [], unavailable: [] });
   const expected = { code: 'UNSUPPORTED', message: /too old/ };
   await assert.rejects(older.create({ name: 'a' }, soon()), expected);
   await assert.rejects(older.read({ name: 'a' }, soon()), expected);
+});
+
+test('a node that lacks the partial list is asked for the complete one', async (t) => {
+  const unknown = new MatrixError(
+    'INVALID_ARGUMENT',
+    'Unknown parameter "partial", allowed: timeout',
+  );
+  t.mock.method(cluster.member('n4').node.etcd.keyspaces, 'survey', () => Promise.reject(unknown));
+  const keyspaces = await client.list(soon());
+  assert.deepEqual(await client.survey(soon()), { keyspaces, unavailable: [] });
 });
 
 test('only idempotent calls are retried after an unknown outcome', async () => {

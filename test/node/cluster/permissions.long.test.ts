@@ -319,6 +319,15 @@ async function check(
   if (expected !== 'OK') assert.deepEqual(effects(), before, `${caller.name}, ${what}`);
 }
 
+test('the user of a keyspace may read it, but neither change it nor see another', async () => {
+  const token = await node.addUser('tenant', { type: 'keyspace', name: 'own' });
+  const statusOf = async (path: string, method = 'GET') =>
+    (await node.https(`/v1/keyspaces${path}`, { token, method })).status;
+  for (const path of ['', '/keys', '/leases'])
+    assert.deepEqual([await statusOf(`/own${path}`), await statusOf(`/other${path}`)], [200, 403]);
+  assert.deepEqual([await statusOf('?partial=true'), await statusOf('/own', 'DELETE')], [403, 403]);
+});
+
 test('the tables list every route and every RPC', async () => {
   const routes = routesOfServer().map(({ method, path }) => `${method} ${path}`);
   assert.deepEqual(Object.keys(ROUTES).sort(), routes.sort());

@@ -3,8 +3,8 @@
 
 import { ByteReader, ByteWriter, readList } from '../../kernel/byte-codec.ts';
 import { view } from '../../kernel/bytes.ts';
-import { type JsonObject, stringIn } from '../../kernel/json-reader.ts';
-import { checked } from '../../kernel/json-shape.ts';
+import { type JsonObject, numberIn, objectsIn, stringIn } from '../../kernel/json-reader.ts';
+import { checked, listOf } from '../../kernel/json-shape.ts';
 import { KEYSPACE } from '../admin/cluster.ts';
 import {
   KEYSPACE_LOAD_ITEMS_MAX,
@@ -13,6 +13,7 @@ import {
   type KeyspaceLease,
   type KeyspacePage,
   type KeyspaceStatus,
+  type KeyspaceSurvey,
 } from './keyspace-service.ts';
 import { HIGHEST_REQUEST_LIMITS } from './request-limits.ts';
 
@@ -34,6 +35,14 @@ export function readKeyspaceStatus(json: JsonObject): KeyspaceStatus {
     throw new Error(`"phase" is ${JSON.stringify(phase)}`);
   const known = Object.keys(KEYSPACE).map((name) => [name, json[name]]);
   return checked(Object.fromEntries(known), KEYSPACE);
+}
+
+export function readKeyspaceSurvey(json: JsonObject): KeyspaceSurvey {
+  const readUnavailable = listOf({ name: stringIn, shardId: numberIn, reason: stringIn });
+  return {
+    keyspaces: objectsIn(json, 'keyspaces').map(readKeyspaceStatus),
+    unavailable: readUnavailable(json, 'unavailable'),
+  };
 }
 
 export function encodeKeyspacePage({ revision, isLast, keys }: KeyspacePage): Uint8Array {

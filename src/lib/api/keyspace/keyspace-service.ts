@@ -20,6 +20,23 @@ export const QUOTA_BYTES_MAX = 8 * 1024 ** 3;
 
 export type KeyspaceStatus = Keyspace;
 
+export interface UnavailableKeyspace {
+  readonly name: string;
+  readonly shardId: number;
+  readonly reason: string;
+}
+
+/** Each keyspace is in one of the lists. Both are in the order of the names. */
+export interface KeyspaceSurvey {
+  readonly keyspaces: readonly KeyspaceStatus[];
+  readonly unavailable: readonly UnavailableKeyspace[];
+}
+
+export interface ReadLimit extends WaitLimit {
+  /** The caller is a user of the keyspace, and must not fill the queue of administrators. */
+  readonly isTenant?: boolean;
+}
+
 export interface KeyspaceImport {
   /** Identifies the content, such as a backup, so that only the same import can resume. */
   readonly source: string;
@@ -67,8 +84,10 @@ export const KEYSPACE_LOAD_ITEMS_MAX = 2000;
 export interface KeyspaceService {
   /** In the order of their names. It needs a quorum of each. */
   list(limit: WaitLimit): Promise<readonly KeyspaceStatus[]>;
+  /** Like `list`, but it names the keyspaces that do not respond instead of failing. */
+  survey(limit: WaitLimit): Promise<KeyspaceSurvey>;
   /** Fails with NOT_FOUND, like the other calls on a keyspace that does not exist. */
-  status(name: string, limit: WaitLimit): Promise<KeyspaceStatus>;
+  status(name: string, limit: ReadLimit): Promise<KeyspaceStatus>;
   /**
    * Fails with PRECONDITION_FAILED if the keyspace exists, unless it has the source of `from`. With
    * `from`, it stays closed until `open`.
@@ -89,10 +108,10 @@ export interface KeyspaceService {
    */
   read(
     request: { readonly name: string; readonly after?: KeyspaceCursor | undefined },
-    limit: WaitLimit,
+    limit: ReadLimit,
   ): Promise<KeyspacePage>;
   /** The current leases. Call it after the first page, so that it lacks only ended ones. */
-  leases(name: string, limit: WaitLimit): Promise<readonly KeyspaceLease[]>;
+  leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]>;
   /**
    * Idempotent, and exempt from the quota. A key whose lease was not loaded before or with it is
    * skipped, because that lease has ended.

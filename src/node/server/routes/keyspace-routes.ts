@@ -6,13 +6,17 @@ import {
   encodeKeyspaceLeases,
   encodeKeyspacePage,
 } from '../../../lib/api/keyspace/keyspace-codec.ts';
+import { checkKeyspaceName } from '../../../lib/api/keyspace/keyspace-name.ts';
 import type {
   KeyspaceContent,
   KeyspaceCursor,
   KeyspaceImport,
   KeyspaceService,
   KeyspaceSettings,
+  ReadLimit,
 } from '../../../lib/api/keyspace/keyspace-service.ts';
+import { authorizeKeyspace } from '../../../lib/auth/keyspace-access.ts';
+import { must } from '../../../lib/kernel/assert.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../lib/kernel/json-reader.ts';
@@ -43,8 +47,15 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       ...GET,
       path: '/v1/keyspaces',
       permission: 'monitor',
-      summary: 'Lists the keyspaces of the etcd API',
-      handle: async ({ context }) => jsonResponse({ keyspaces: await keyspaces.list(context) }),
+      summary: 'Lists the keyspaces of the etcd API: ?partial=',
+      query: ['partial'],
+      // An older mkv would take a partial list for a complete one, and leave keyspaces out of a backup.
+      handle: async ({ query, context }) =>
+        jsonResponse(
+          query.flag('partial')
+            ? await keyspaces.survey(context)
+            : { keyspaces: await keyspaces.list(context) },
+        ),
     },
     {
       ...POST,
@@ -65,10 +76,10 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
     {
       ...GET,
       path: '/v1/keyspaces/{name}',
-      permission: 'monitor',
+      permission: 'authenticated',
       summary: 'The settings, size and revision of a keyspace',
       handle: async (request) =>
-        jsonResponse(await keyspaces.status(nameOf(request), request.context)),
+        jsonResponse(await keyspaces.status(nameOf(request), authorizeRead(request, 'monitor'))),
     },
     {
       ...POST,
@@ -104,27 +115,30 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
     {
       ...GET,
       path: '/v1/keyspaces/{name}/keys',
-      permission: 'admin',
+      permission: 'authenticated',
       summary: 'Reads one binary page of a keyspace: ?revision=&after=',
       query: ['revision', 'after'],
       isRaw: true,
       handle: (request) => {
+        const limit = authorizeRead(request, 'admin');
         const query = { name: nameOf(request), after: cursorOf(request) };
         return binaryResponse(request, async () =>
-          encodeKeyspacePage(await keyspaces.read(query, request.context)),
+          encodeKeyspacePage(await keyspaces.read(query, limit)),
         );
       },
     },
     {
       ...GET,
       path: '/v1/keyspaces/{name}/leases',
-      permission: 'admin',
+      permission: 'authenticated',
       summary: 'Reads the leases of a keyspace, in binary',
       isRaw: true,
-      handle: (request) =>
-        binaryResponse(request, async () =>
-          encodeKeyspaceLeases(await keyspaces.leases(nameOf(request), request.context)),
-        ),
+      handle: (request) => {
+        const limit = authorizeRead(request, 'admin');
+        return binaryResponse(request, async () =>
+          encodeKeyspaceLeases(await keyspaces.leases(nameOf(request), limit)),
+        );
+      },
     },
     {
       ...POST,
@@ -161,6 +175,15 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       },
     },
   ];
+}
+
+/** Throws unless the caller has this permission, or the one for the keyspace. */
+function authorizeRead(request: RouteRequest, permission: 'monitor' | 'admin'): ReadLimit {
+  const { context } = request;
+  const credential = must(context.credential, 'A request over HTTP must have a credential');
+  if (credential.allows(permission)) return context;
+  authorizeKeyspace(credential, checkKeyspaceName(nameOf(request)));
+  return { ...context, isTenant: true };
 }
 
 /** Calls `read` again once there is memory for a body that did not fit (ADR 0037). */

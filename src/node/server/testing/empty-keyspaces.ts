@@ -10,6 +10,7 @@ const accept = async (): Promise<void> => {};
 
 export const EMPTY_KEYSPACES: KeyspaceService = {
   list: async () => [],
+  survey: async () => ({ keyspaces: [], unavailable: [] }),
   status: async (name) => emptyKeyspace(name),
   create: async ({ name }) => emptyKeyspace(name),
   configure: async ({ name }) => emptyKeyspace(name),

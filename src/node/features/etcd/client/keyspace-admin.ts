@@ -11,8 +11,10 @@ import {
   type KeyspaceService,
   type KeyspaceSettings,
   type KeyspaceStatus,
+  type KeyspaceSurvey,
   QUOTA_BYTES_MAX,
   QUOTA_BYTES_MIN,
+  type ReadLimit,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import {
   DEFAULT_REQUEST_LIMITS,
@@ -103,7 +105,11 @@ export class KeyspaceAdmin implements KeyspaceService {
     }
   }
 
-  status(name: string, limit: WaitLimit): Promise<KeyspaceStatus> {
+  async survey(limit: WaitLimit): Promise<KeyspaceSurvey> {
+    return { keyspaces: await this.list(limit), unavailable: [] };
+  }
+
+  status(name: string, limit: ReadLimit): Promise<KeyspaceStatus> {
     return this.#run(name, limit, async (context) => {
       const status = await this.#find(context);
       if (status === undefined) throw etcdError('keyspaceNotFound', name);
@@ -162,7 +168,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     }
   }
 
-  read({ name, after: cursor }: RequestOf<'read'>, limit: WaitLimit): Promise<KeyspacePage> {
+  read({ name, after: cursor }: RequestOf<'read'>, limit: ReadLimit): Promise<KeyspacePage> {
     return this.#run(name, limit, async (context) => {
       const query = {
         request: rangeRequest({ key: ZERO, rangeEnd: ZERO }),
@@ -180,7 +186,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     });
   }
 
-  leases(name: string, limit: WaitLimit): Promise<readonly KeyspaceLease[]> {
+  leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]> {
     return this.#run(name, limit, async (context) => {
       const call = { case: 'leases', value: true } as const;
       const { value } = await this.#options.router.read(call, 'leases', context);
@@ -256,7 +262,7 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   async #run<Result>(
     name: string,
-    limit: WaitLimit,
+    limit: ReadLimit,
     call: (context: KeyspaceContext) => Promise<Result>,
   ): Promise<Result> {
     const context = contextOf(checkKeyspaceName(name), limit);
@@ -270,8 +276,8 @@ export class KeyspaceAdmin implements KeyspaceService {
   }
 }
 
-function contextOf(keyspace: string, { deadline, signal }: WaitLimit): KeyspaceContext {
-  return { keyspace, deadline, isPrivileged: true, ...(signal && { signal }) };
+function contextOf(keyspace: string, { deadline, signal, isTenant }: ReadLimit): KeyspaceContext {
+  return { keyspace, deadline, isPrivileged: isTenant !== true, ...(signal && { signal }) };
 }
 
 /** Undefined for a shard without a keyspace. */
