@@ -1616,6 +1616,8 @@ paths:
             schema:
               $ref: '#/components/schemas/KeyspaceSettings'
               unevaluatedProperties: false
+              properties:
+                readOnly: { type: boolean, description: 'Stops all writes, lease expiries and compactions, or allows them again. It needs cluster version 16.' }
       responses:
         '200':
           description: The changed keyspace.
@@ -2874,6 +2876,7 @@ components:
         phase: { type: string, enum: [loading, open, deleting], description: Only an open keyspace serves clients. }
         source: { type: string, description: 'What it was restored or copied from, or empty.' }
         revision: { type: integer }
+        readOnly: { type: boolean, description: Earlier releases omit it. }
         compactedRevision: { type: integer }
         sizeBytes: { type: integer, description: What counts against the quota. }
         liveBytes: { type: integer, description: The part of the size that no compaction frees. }

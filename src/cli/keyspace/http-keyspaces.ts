@@ -66,8 +66,8 @@ export function httpKeyspaceService(
       const isIdempotent = from !== undefined;
       return statusOf(await call({ method: 'POST', path: PATH, body, isIdempotent }, limit));
     },
-    configure: async ({ name, ...settings }, limit) => {
-      const body = JSON.stringify(settingsIn(settings));
+    configure: async ({ name, readOnly, ...settings }, limit) => {
+      const body = JSON.stringify({ ...settingsIn(settings), readOnly });
       const path = `${pathOf(name)}/configure`;
       return statusOf(await call({ ...IDEMPOTENT_POST, path, body }, limit));
     },

@@ -37,6 +37,10 @@ const STATUS_HEADS = ['NAME', 'STATE', 'REVISION', 'KEYS', 'LEASES', 'SIZE', 'QU
 const USAGE_HEADS = ['REQUESTS', 'THREAD', 'MEMORY', 'WATCHES'];
 const LIMIT_HEADS = ['MAX-REQUEST', 'MAX-OPS', 'INDEX', 'FULL'];
 
+interface SetOptions extends SettingsOptions {
+  readonly readOnly?: boolean;
+}
+
 interface DeleteOptions extends GlobalOptions {
   readonly yes?: boolean;
 }
@@ -55,9 +59,11 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .description('list the keyspaces with their state, size, settings and usage')
     .action((options: GlobalOptions) => runList(options, context));
   addSettingsOptions(keyspace.command('set'))
-    .description('change the quota, the retention or the request limits of a keyspace')
+    .description('change the settings of a keyspace, or stop its writes')
     .argument('<name>', 'the keyspace')
-    .action((name: string, options: SettingsOptions) => runSet(name, options, context));
+    .option('--read-only', 'stop all writes, lease expiries and compactions')
+    .option('--no-read-only', 'allow them again')
+    .action((name: string, options: SetOptions) => runSet(name, options, context));
   keyspace
     .command('delete')
     .description('delete a keyspace with all its keys')
@@ -117,7 +123,7 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
 function statusCells(one: KeyspaceStatus): readonly (string | number)[] {
   return [
     one.name,
-    one.phase,
+    one.phase === 'open' && one.readOnly === true ? 'read-only' : one.phase,
     one.revision,
     one.keys,
     one.leases,
@@ -147,21 +153,20 @@ function usageCells(usage: KeyspaceUsage | undefined): readonly (string | number
   ];
 }
 
-async function runSet(
-  name: string,
-  options: SettingsOptions,
-  context: CommandContext,
-): Promise<void> {
-  const settings = settingsOf(options);
+async function runSet(name: string, options: SetOptions, context: CommandContext): Promise<void> {
+  const { readOnly } = options;
+  const settings = { ...settingsOf(options), ...(readOnly !== undefined && { readOnly }) };
   if (Object.keys(settings).length === 0) {
-    const flags = '--quota, --retention, --max-request-bytes or --max-txn-ops';
+    const flags = '--quota, --retention, --max-request-bytes, --max-txn-ops or --read-only';
     throw new CliError('usage', `Nothing to change: pass ${flags}`);
   }
   const { service, limit } = await keyspacesOf(options, context);
   const status = await service.configure({ name, ...settings }, limit());
   warnAboutLimits(status, context.terminal);
   if (options.output === 'json') return printJson(context.terminal, status);
-  context.terminal.out(`OK, keyspace ${name} has ${describeSettings(status)}\n`);
+  const access = status.readOnly === true ? 'read-only' : 'writable';
+  const mode = status.readOnly === true || readOnly === false ? `is ${access}, and ` : '';
+  context.terminal.out(`OK, keyspace ${name} ${mode}has ${describeSettings(status)}\n`);
 }
 
 async function runDelete(

@@ -146,6 +146,8 @@ export const KEYSPACE = {
   /** Earlier releases omit these two, and have the defaults. */
   maxRequestBytes: optional(numberIn),
   maxTxnOps: optional(numberIn),
+  /** Earlier releases omit it. */
+  readOnly: optional(booleanIn),
   /** Set only if a key is too large to be written again: the size of the largest such put. */
   oversizedPutBytes: optional(numberIn),
   revision: numberIn,

@@ -11,6 +11,14 @@ export interface KeyspaceSettings extends Partial<RequestLimits> {
   readonly retentionMs: number;
 }
 
+export interface KeyspaceChanges extends Partial<KeyspaceSettings> {
+  /**
+   * Rejects writes, grants, revocations and compactions, and stops expiries. Renewals go on. When
+   * it ends, all leases start their TTLs again. It is no setting: backups and copies omit it.
+   */
+  readonly readOnly?: boolean;
+}
+
 export const DEFAULT_KEYSPACE_SETTINGS: KeyspaceSettings = {
   quotaBytes: 2 * 1024 ** 3,
   retentionMs: 3_600_000,
@@ -97,7 +105,7 @@ export interface KeyspaceService {
     limit: WaitLimit,
   ): Promise<KeyspaceStatus>;
   configure(
-    request: Partial<KeyspaceSettings> & { readonly name: string },
+    request: KeyspaceChanges & { readonly name: string },
     limit: WaitLimit,
   ): Promise<KeyspaceStatus>;
   /** Closes the keyspace. The deletion of its data may continue after the call. */

@@ -55,6 +55,9 @@ export const WRITE_GROUP_VERSION = 15;
 /** A follower gets a read index from its leader, and serves the read itself. */
 export const FOLLOWER_READ_VERSION = 15;
 
+/** A keyspace can be read-only. */
+export const READ_ONLY_VERSION = 16;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 16;
 

@@ -71,6 +71,8 @@ const FAILURES = {
   ],
   keyspaceNotLoading: [CODE.failedPrecondition, 'Keyspace {name} is not loading from this source'],
   keyspaceDeleting: [CODE.failedPrecondition, 'Keyspace {name} is being deleted'],
+  // etcd's clients do not retry this code, and take it for a request that had no effect.
+  keyspaceReadOnly: [CODE.failedPrecondition, 'Keyspace {name} is read-only'],
 } as const;
 
 export type Failure = keyof typeof FAILURES;

@@ -61,7 +61,8 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces',
       permission: 'admin',
-      summary: 'Creates a keyspace: {"name", "from"?}, and any settings of /configure',
+      summary:
+        'Creates a keyspace: {"name", "from"?}, and any settings of /configure but "readOnly"',
       bodyBytesMax: JSON_BYTES_MAX,
       handle: async ({ body, context, audit }) => {
         const json = parseJsonObject(body);
@@ -86,12 +87,13 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       path: '/v1/keyspaces/{name}/configure',
       permission: 'admin',
       summary:
-        'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?, "maxRequestBytes"?, "maxTxnOps"?}',
+        'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?, "maxRequestBytes"?, "maxTxnOps"?, "readOnly"?}',
       bodyBytesMax: JSON_BYTES_MAX,
       handle: async (request) => {
         const json = parseJsonObject(request.body);
-        allowFields(json, SETTINGS);
-        const settings = readSettings(json);
+        allowFields(json, [...SETTINGS, 'readOnly']);
+        const readOnly = 'readOnly' in json && { readOnly: booleanField(json, 'readOnly') };
+        const settings = { ...readSettings(json), ...readOnly };
         request.audit(settings);
         const name = nameOf(request);
         return jsonResponse(await keyspaces.configure({ name, ...settings }, request.context));
@@ -235,6 +237,12 @@ function integerField(json: JsonObject, name: string): number {
   const value = json[name];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw invalid(`Field "${name}" is not a non-negative integer`);
+}
+
+function booleanField(json: JsonObject, name: string): boolean {
+  const value = json[name];
+  if (typeof value === 'boolean') return value;
+  throw invalid(`Field "${name}" is not true or false`);
 }
 
 function readContent(body: Uint8Array): KeyspaceContent {

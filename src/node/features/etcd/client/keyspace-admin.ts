@@ -29,6 +29,7 @@ import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
 import {
   KEYSPACE_VERSION,
+  READ_ONLY_VERSION,
   REQUEST_LIMITS_VERSION,
   SLICED_VERSION,
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
@@ -72,6 +73,7 @@ const FEATURES = {
   floor: { subject: 'A keyspace in a restored or recovered cluster', version: SLICED_VERSION },
   discard: { subject: 'Discarding an unfinished keyspace', version: SLICED_VERSION },
   limits: { subject: 'A higher limit on requests', version: REQUEST_LIMITS_VERSION },
+  readOnly: { subject: 'A read-only keyspace', version: READ_ONLY_VERSION },
 };
 const ZERO = Uint8Array.of(0);
 const RETENTION_MS_MIN = 1000;
@@ -148,6 +150,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     const value = {
       quotaBytes,
       retentionMs,
+      readOnly: request.readOnly,
       maxRequestBytes: maxRequestBytes && (raised.maxRequestBytes ?? 0),
       maxTxnOps: maxTxnOps && (raised.maxTxnOps ?? 0),
     };
@@ -223,8 +226,11 @@ export class KeyspaceAdmin implements KeyspaceService {
   }
 
   async #requireSupport(request: RequestOf<'configure'>, limit: WaitLimit): Promise<void> {
-    if (!hasRaisedLimits(request)) return;
-    await this.#gate.run('limits', contextOf(request.name, limit), () => Promise.resolve());
+    const context = contextOf(request.name, limit);
+    const check = (feature: keyof typeof FEATURES): Promise<void> =>
+      this.#gate.run(feature, context, () => Promise.resolve());
+    if (hasRaisedLimits(request)) await check('limits');
+    if (request.readOnly !== undefined) await check('readOnly');
   }
 
   /** 0 until all nodes are upgraded, because an older replica applies it only to an import. */
@@ -291,7 +297,7 @@ function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStatus | un
   const oversized = oversizedPutBytes > limits.maxRequestBytes && { oversizedPutBytes };
   const settings = { name, phase, source, quotaBytes, retentionMs, ...limits, ...oversized };
   const content = { revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId };
-  return { ...settings, ...content, ...fullnessOf(shard, quotaBytes) };
+  return { ...settings, readOnly: state.readOnly, ...content, ...fullnessOf(shard, quotaBytes) };
 }
 
 function fullnessOf(

@@ -79,7 +79,7 @@ export class Housekeeping {
     const { state, leases } = this.#replica.machine;
     if (!this.#replica.isLeader) return false;
     if (state.phase !== KeyspacePhase.OPEN) return state.phase === KeyspacePhase.DELETING;
-    return leases.size > 0 || state.trimmed < state.compacted;
+    return (leases.size > 0 && !state.readOnly) || state.trimmed < state.compacted;
   }
 
   /** Keeps a revision for the reader's next page. Readers without an id share its hold. */
@@ -109,6 +109,7 @@ export class Housekeeping {
       return { case: 'purge', value: { leases } };
     }
     if (machine.state.phase !== KeyspacePhase.OPEN) return undefined;
+    if (machine.state.readOnly) return this.#trim(now);
     return this.#expire() ?? this.#trim(now) ?? this.#compact(expired);
   }
 

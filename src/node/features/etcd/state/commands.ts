@@ -48,7 +48,8 @@ export function decodeKeyspaceCommand(bytes: Uint8Array): KeyspaceCommand | unde
   }
 }
 
-export function needsTime({ case: type }: Action): boolean {
+export function needsTime({ case: type, value }: Action): boolean {
+  if (type === 'configure') return value.readOnly === false;
   return type === 'grant' || type === 'renew' || type === 'expire' || type === 'open';
 }
 
