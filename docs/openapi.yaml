@@ -1540,7 +1540,7 @@ paths:
       operationId: createKeyspace
       x-permission: admin
       summary: Creates a keyspace
-      description: Responds with 412 if the keyspace exists, unless it has the source in `from`. Only a request with `from` is idempotent.
+      description: Responds with 412 if the keyspace exists, unless it has the source in `from` or is replaced. Only a request with `from` is idempotent.
       requestBody:
         required: true
         content:
@@ -1559,6 +1559,12 @@ paths:
                   properties:
                     source: { type: string, pattern: '^[ -~]{1,256}$', description: 'Identifies the content, so that only the same import can resume.' }
                     revision: { type: integer, minimum: 0, description: The revision of the content. The keyspace starts above it. }
+                replace:
+                  type: boolean
+                  description: |
+                    If the keyspace is open, it goes on serving, and the loads of `from` fill a replacement. `open` switches to it and applies the
+                    given settings. An unfinished replacement is resumed if it has this source, and is otherwise discarded. Responds with 503 while
+                    an earlier content is being deleted. It needs cluster version 16.
       responses:
         '201':
           description: The new keyspace.
@@ -2877,6 +2883,15 @@ components:
         source: { type: string, description: 'What it was restored or copied from, or empty.' }
         revision: { type: integer }
         readOnly: { type: boolean, description: Earlier releases omit it. }
+        replacement:
+          type: object
+          description: What an unfinished replacement has loaded so far.
+          required: [source, keys, leases]
+          unevaluatedProperties: false
+          properties:
+            source: { type: string }
+            keys: { type: integer }
+            leases: { type: integer }
         compactedRevision: { type: integer }
         sizeBytes: { type: integer, description: What counts against the quota. }
         liveBytes: { type: integer, description: The part of the size that no compaction frees. }

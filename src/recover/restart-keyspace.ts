@@ -7,7 +7,7 @@ import type { KeyRange } from '../lib/kernel/bytes.ts';
 import type { ShardId } from '../lib/kernel/ids.ts';
 import { stateReader } from '../node/core/store/replicas/state-reader.ts';
 import { KeyspaceMachine } from '../node/features/etcd/state/keyspace-machine.ts';
-import { CHANGE, Records, VALUE } from '../node/features/etcd/state/records.ts';
+import { spilledRanges } from '../node/features/etcd/state/records.ts';
 import type { Draft } from './draft.ts';
 import type { Plan } from './plan.ts';
 
@@ -21,9 +21,12 @@ export function restartKeyspace(
   { end, decision, now }: KeyspaceRestart & Pick<KeyRange, 'end'>,
 ): void {
   const floor = revisionFloorAt(now);
-  const revision = aboveLostRevisions({ revision: machine.state.revision, floor });
+  // The lost entries may have switched to the replacement.
+  const reached = Math.max(machine.state.revision, machine.state.spare?.revision ?? 0);
+  const revision = aboveLostRevisions({ revision: reached, floor });
   const hash = createHash('sha256').update(`${decision.clusterId}/${revision}`).update(end);
   machine.restartAbove({ revision, id: hash.digest().readBigUInt64BE() });
+  machine.discardReplacement();
 }
 
 /** A snapshot can hold a part of a command that this log lacks. A higher revision would show it. */
@@ -32,8 +35,7 @@ export async function deleteSpilled(
   shardId: ShardId,
   { state }: KeyspaceMachine,
 ): Promise<void> {
-  for (const kind of [CHANGE, VALUE] as const) {
-    const { later } = new Records(shardId).divide(kind, state.revision);
+  for (const later of spilledRanges(shardId, state)) {
     for await (const page of stateReader(engine).pages(later))
       for (const { key } of page) batch.delete(key);
   }

@@ -60,9 +60,14 @@ export function httpKeyspaceService(
     },
     status: async (name, limit) =>
       statusOf(await call({ method: 'GET', path: pathOf(name) }, limit)),
-    create: async ({ name, from, ...settings }, limit) => {
+    create: async ({ name, from, replace, ...settings }, limit) => {
       const source = from && { source: from.source, revision: from.revision };
-      const body = JSON.stringify({ name, ...settingsIn(settings), from: source });
+      const body = JSON.stringify({
+        name,
+        ...settingsIn(settings),
+        from: source,
+        ...(replace && { replace }),
+      });
       const isIdempotent = from !== undefined;
       return statusOf(await call({ method: 'POST', path: PATH, body, isIdempotent }, limit));
     },

@@ -10,7 +10,7 @@ import {
   hasRaisedLimits,
   requestLimitsOf,
 } from '../../lib/api/keyspace/request-limits.ts';
-import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
+import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
@@ -70,6 +70,11 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .argument('<name>', 'the keyspace')
     .option('--yes', 'skip the confirmation prompt')
     .action((name: string, options: DeleteOptions) => runDelete(name, options, context));
+  keyspace
+    .command('discard')
+    .description('delete the unfinished replacement of a keyspace, and keep its current keys')
+    .argument('<name>', 'the keyspace')
+    .action((name: string, options: GlobalOptions) => runDiscard(name, options, context));
   addCopyCommand(keyspace, context);
 }
 
@@ -96,6 +101,7 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
       `Warning: the usage omits ${report.unreachable.join(', ')}, which did not respond`,
     );
   for (const one of keyspaces) warnAboutLimits(one, terminal);
+  for (const one of keyspaces) noteReplacement(one, terminal);
   for (const { name, reason } of unavailable)
     terminal.note(`Warning: keyspace ${name} is unavailable: ${reason}`);
   const all = [
@@ -184,6 +190,25 @@ async function runDelete(
   terminal.out(`OK, deleted keyspace ${name}\n`);
 }
 
+async function runDiscard(
+  name: string,
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const { service, limit } = await keyspacesOf(options, context);
+  const { replacement } = await service.status(name, limit());
+  if (replacement !== undefined)
+    await service.discard({ name, source: replacement.source }, limit());
+  if (options.output === 'json')
+    return printJson(terminal, { name, discarded: replacement !== undefined });
+  terminal.out(
+    replacement === undefined
+      ? `OK, keyspace ${name} has no unfinished replacement\n`
+      : `OK, discarded the replacement of keyspace ${name}\n`,
+  );
+}
+
 /** Undefined without a terminal, because a script would wait forever. */
 async function askForName(name: string, terminal: Terminal): Promise<string | undefined> {
   if (!terminal.isInteractive) return undefined;
@@ -192,6 +217,14 @@ async function askForName(name: string, terminal: Terminal): Promise<string | un
   const { value } = await lines[Symbol.asyncIterator]().next();
   lines.close();
   return value?.trim();
+}
+
+function noteReplacement({ name, replacement }: KeyspaceStatus, terminal: Terminal): void {
+  if (replacement === undefined) return;
+  const loaded = `${counted(replacement.keys, 'key')} from ${replacement.source}`;
+  terminal.note(
+    `Keyspace ${name} has an unfinished replacement with ${loaded}. If its restore has stopped, run that again, or \`mkv keyspace discard ${name}\``,
+  );
 }
 
 function warnAboutLimits(status: KeyspaceStatus, terminal: Terminal): void {

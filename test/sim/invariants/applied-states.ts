@@ -8,7 +8,7 @@ import { KeyspaceState } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import { openRecord } from '../../../src/node/core/storage/checksum.ts';
 import { machineStateKey } from '../../../src/node/core/storage/keys.ts';
-import { CHANGE, Records, VALUE } from '../../../src/node/features/etcd/state/records.ts';
+import { spilledRanges } from '../../../src/node/features/etcd/state/records.ts';
 import type { StoredMachine, StoredShard, WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
@@ -83,8 +83,6 @@ function recordsOf(machine: StoredMachine, shard: StoredShard, meta: ShardMeta):
 /** The records above a keyspace's revision belong to later entries, and are compared with those. */
 function spilledOf({ machineRecords, machineState }: StoredShard, { id }: ShardMeta): number {
   if (machineState === undefined) return 0;
-  const { revision } = KeyspaceState.decode(openRecord(machineStateKey(id), machineState).payload);
-  const sumOf = (kind: typeof CHANGE | typeof VALUE): number =>
-    machineRecords.sumWithin(new Records(id).divide(kind, revision).later);
-  return sumOf(CHANGE) + sumOf(VALUE);
+  const state = KeyspaceState.decode(openRecord(machineStateKey(id), machineState).payload);
+  return spilledRanges(id, state).reduce((sum, range) => sum + machineRecords.sumWithin(range), 0);
 }

@@ -29,10 +29,12 @@ export async function inspectKeyspace(
   const where = `The keyspace of shard ${id} on ${machine}`;
   if (state.phase === KeyspacePhase.DELETING)
     return { type: 'unfinished', reason: `${where} is being deleted` };
+  if (state.spare !== undefined)
+    return { type: 'unfinished', reason: `${where} has a spare content` };
   if (leases.size > 0) return { type: 'unfinished', reason: `${where} has a lease` };
   if (state.trimmed < state.compacted)
     return { type: 'unfinished', reason: `${where} has not trimmed its history` };
-  const records = new Records(id);
+  const records = new Records(id, state.generation);
   const trimmed = { revision: state.trimmed, subRevision: 0 };
   const reachable =
     state.phase === KeyspacePhase.UNSPECIFIED

@@ -5,6 +5,7 @@ import type { Mutant } from './mutant.ts';
 const STREAM = 'node/features/etcd/watch/watch-stream.ts';
 const THREAD = 'node/features/etcd/thread-share.ts';
 const GROUPS = 'node/features/etcd/client/write-groups.ts';
+const CONTENT = 'node/features/etcd/state/content.ts';
 const MACHINE = 'node/features/etcd/state/keyspace-machine.ts';
 
 export const KEYSPACES: readonly Mutant[] = [
@@ -89,8 +90,13 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: MACHINE,
-        replace: 'await revisions.load(reader, stored, (change) => leases.follow(change));',
-        by: 'this.state.revision = 0; await revisions.load(reader, stored, (change) => { leases.follow(change); this.state.revision = change.revision; });',
+        replace: 'await content.load(reader, state);',
+        by: 'await content.load(reader, state); this.state.revision = content.lastRevision ?? 0;',
+      },
+      {
+        file: CONTENT,
+        replace: '(change) => leases.follow(change));',
+        by: '(change) => { leases.follow(change); this.lastRevision = change.revision; });',
       },
     ],
     scenario: 'keyspaces',
@@ -227,9 +233,9 @@ export const KEYSPACES: readonly Mutant[] = [
     text: 'A restart loads the records of a command that is not applied yet',
     edits: [
       {
-        file: MACHINE,
-        replace: 'revision: state.revision };\n    await',
-        by: 'revision: state.revision + 1 };\n    await',
+        file: CONTENT,
+        replace: 'revision: progress.revision };\n    await',
+        by: 'revision: progress.revision + 1 };\n    await',
       },
     ],
     scenario: 'sliced-commands',

@@ -148,6 +148,8 @@ export const KEYSPACE = {
   maxTxnOps: optional(numberIn),
   /** Earlier releases omit it. */
   readOnly: optional(booleanIn),
+  /** What an unfinished replacement has loaded so far. */
+  replacement: optional(objectOf({ source: stringIn, keys: numberIn, leases: numberIn })),
   /** Set only if a key is too large to be written again: the size of the largest such put. */
   oversizedPutBytes: optional(numberIn),
   revision: numberIn,

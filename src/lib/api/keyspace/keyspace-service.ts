@@ -52,6 +52,26 @@ export interface KeyspaceImport {
   readonly revision: number;
 }
 
+export interface KeyspaceCreation extends Partial<KeyspaceSettings> {
+  readonly name: string;
+  /** The keyspace stays closed until `open`. */
+  readonly from?: KeyspaceImport;
+  /**
+   * Needs `from`, and has no effect unless the keyspace is open. The keyspace then goes on serving,
+   * while `load` fills a replacement beside it, until `open` switches to that or `discard` gives it
+   * up. `KeyspaceStatus.replacement` shows it meanwhile.
+   *
+   * - An unfinished replacement is resumed if it has this source, and is otherwise discarded.
+   * - A finished one is not recognized: the same source begins again, with no keys. So call `open`
+   *   only after all loads, and let only one caller use a source at a time.
+   * - The settings of the last such call apply from the switch on. All others stay, as do the id,
+   *   the shard and `readOnly`.
+   * - It fails with UNAVAILABLE if the purge of a replaced or discarded content takes more than half
+   *   the timeout. Call it again.
+   */
+  readonly replace?: boolean;
+}
+
 export interface KeyspaceKey {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
@@ -97,13 +117,10 @@ export interface KeyspaceService {
   /** Fails with NOT_FOUND, like the other calls on a keyspace that does not exist. */
   status(name: string, limit: ReadLimit): Promise<KeyspaceStatus>;
   /**
-   * Fails with PRECONDITION_FAILED if the keyspace exists, unless it has the source of `from`. With
-   * `from`, it stays closed until `open`.
+   * Fails with PRECONDITION_FAILED if the keyspace exists, unless it has the source of `from`, or
+   * is open and the request has `replace`.
    */
-  create(
-    request: Partial<KeyspaceSettings> & { readonly name: string; readonly from?: KeyspaceImport },
-    limit: WaitLimit,
-  ): Promise<KeyspaceStatus>;
+  create(request: KeyspaceCreation, limit: WaitLimit): Promise<KeyspaceStatus>;
   configure(
     request: KeyspaceChanges & { readonly name: string },
     limit: WaitLimit,
@@ -121,8 +138,9 @@ export interface KeyspaceService {
   /** The current leases. Call it after the first page, so that it lacks only ended ones. */
   leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]>;
   /**
-   * Idempotent, and exempt from the quota. A key whose lease was not loaded before or with it is
-   * skipped, because that lease has ended.
+   * Idempotent. A key whose lease was not loaded before or with it is skipped, because that lease
+   * has ended. An import is exempt from the quota. A replacement fails with PRECONDITION_FAILED once
+   * it exceeds the quota or the index limit, or if the nodes lack the memory for it.
    */
   load(
     request: KeyspaceContent & { readonly name: string; readonly source: string },
@@ -130,13 +148,20 @@ export interface KeyspaceService {
   ): Promise<void>;
   /**
    * Begins to delete a keyspace that is loading from this source. Fails with PRECONDITION_FAILED if
-   * it is open or has another source. Idempotent.
+   * it is open or has another source. Idempotent. If an open keyspace has a replacement from this
+   * source, it deletes only that, and a repeated call fails.
    */
   discard(
     request: { readonly name: string; readonly source: string },
     limit: WaitLimit,
   ): Promise<void>;
-  /** Starts the TTLs of the leases, and admits clients. Idempotent. */
+  /**
+   * Starts the TTLs of the leases, and admits clients. Idempotent.
+   *
+   * For a replacement, it switches atomically, or fails with PRECONDITION_FAILED if that does not
+   * fit. The keyspace then has the new source, and a revision above those of both contents. All
+   * earlier revisions are compacted, which ends every watch and paged read.
+   */
   open(
     request: { readonly name: string; readonly source: string },
     limit: WaitLimit,

@@ -58,6 +58,9 @@ export const FOLLOWER_READ_VERSION = 15;
 /** A keyspace can be read-only. */
 export const READ_ONLY_VERSION = 16;
 
+/** A keyspace loads a replacement beside its content, and switches to it. */
+export const REPLACEMENT_VERSION = 16;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 16;
 

@@ -73,6 +73,15 @@ const FAILURES = {
   keyspaceDeleting: [CODE.failedPrecondition, 'Keyspace {name} is being deleted'],
   // etcd's clients do not retry this code, and take it for a request that had no effect.
   keyspaceReadOnly: [CODE.failedPrecondition, 'Keyspace {name} is read-only'],
+  keyspacePurging: [CODE.unavailable, 'Keyspace {name} is still deleting an earlier content'],
+  replacementTooLarge: [
+    CODE.resourceExhausted,
+    'The replacement exceeds the quota or the index limit of keyspace {name}: use a larger quota',
+  ],
+  replacementNoMemory: [
+    CODE.resourceExhausted,
+    'A node lacks the index memory for both keyspace {name} and its replacement: add memory or nodes',
+  ],
 } as const;
 
 export type Failure = keyof typeof FAILURES;

@@ -62,13 +62,19 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       path: '/v1/keyspaces',
       permission: 'admin',
       summary:
-        'Creates a keyspace: {"name", "from"?}, and any settings of /configure but "readOnly"',
+        'Creates a keyspace: {"name", "from"?, "replace"?}, and any settings of /configure but "readOnly"',
       bodyBytesMax: JSON_BYTES_MAX,
       handle: async ({ body, context, audit }) => {
         const json = parseJsonObject(body);
-        allowFields(json, ['name', 'from', ...SETTINGS]);
+        allowFields(json, ['name', 'from', 'replace', ...SETTINGS]);
         const from = 'from' in json && { from: readImport(json['from']) };
-        const request = { name: stringField(json, 'name'), ...readSettings(json), ...from };
+        const replace = 'replace' in json && { replace: booleanField(json, 'replace') };
+        const request = {
+          name: stringField(json, 'name'),
+          ...readSettings(json),
+          ...from,
+          ...replace,
+        };
         const { name, ...details } = request;
         audit({ keyspace: name, ...details });
         return jsonResponse(await keyspaces.create(request, context), 201);
@@ -146,7 +152,8 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces/{name}/load',
       permission: 'admin',
-      summary: 'Stores the leases and keys in the body in a loading keyspace: ?source=',
+      summary:
+        'Stores the leases and keys in the body in a loading keyspace or a replacement: ?source=',
       query: ['source'],
       bodyBytesMax: CONTENT_BYTES_MAX,
       handle: async (request) => {
@@ -158,7 +165,7 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces/{name}/discard',
       permission: 'admin',
-      summary: 'Deletes a keyspace only if it is still loading: ?source=',
+      summary: 'Deletes a keyspace only if it is still loading, or else its replacement: ?source=',
       query: ['source'],
       handle: async (request) => {
         await keyspaces.discard(loadOf(request), request.context);
@@ -169,7 +176,7 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces/{name}/open',
       permission: 'admin',
-      summary: 'Opens a loaded keyspace to clients: ?source=',
+      summary: 'Opens a loaded keyspace to clients, or switches to its replacement: ?source=',
       query: ['source'],
       handle: async (request) => {
         await keyspaces.open(loadOf(request), request.context);

@@ -5,11 +5,11 @@ import {
   DEFAULT_KEYSPACE_SETTINGS,
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
+  type KeyspaceChanges,
   type KeyspaceContent,
   type KeyspaceLease,
   type KeyspacePage,
   type KeyspaceService,
-  type KeyspaceSettings,
   type KeyspaceStatus,
   type KeyspaceSurvey,
   QUOTA_BYTES_MAX,
@@ -30,6 +30,7 @@ import { sleep } from '../../../../lib/kernel/clock.ts';
 import {
   KEYSPACE_VERSION,
   READ_ONLY_VERSION,
+  REPLACEMENT_VERSION,
   REQUEST_LIMITS_VERSION,
   SLICED_VERSION,
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
@@ -40,9 +41,10 @@ import {
   type KeyspaceDescription,
   KeyspacePhase,
   KeyspaceState,
+  type KeyspaceSettings as StoredSettings,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
-import { EtcdError, etcdError, type Failure } from '../etcd-error.ts';
+import { EtcdError, etcdError, type Failure, failureOf } from '../etcd-error.ts';
 import { indexBytesMax, KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
@@ -67,6 +69,7 @@ const CODES: Partial<Record<Failure, ErrorCode>> = {
   keyspaceNotFound: 'NOT_FOUND',
   compacted: 'HISTORY_GONE',
   badCommand: 'INVALID_ARGUMENT',
+  keyspacePurging: 'UNAVAILABLE',
 };
 const FEATURES = {
   keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION },
@@ -74,10 +77,12 @@ const FEATURES = {
   discard: { subject: 'Discarding an unfinished keyspace', version: SLICED_VERSION },
   limits: { subject: 'A higher limit on requests', version: REQUEST_LIMITS_VERSION },
   readOnly: { subject: 'A read-only keyspace', version: READ_ONLY_VERSION },
+  replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
 };
 const ZERO = Uint8Array.of(0);
 const RETENTION_MS_MIN = 1000;
 const DELETION_POLL_MS = 50;
+const PURGE_POLL_MS = 200;
 
 export class KeyspaceAdmin implements KeyspaceService {
   readonly #options: KeyspaceAdminOptions;
@@ -130,6 +135,8 @@ export class KeyspaceAdmin implements KeyspaceService {
     const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(request) };
     const state = { ...KeyspaceState.decode(EMPTY), id, source, ...settings };
     await this.#requireSupport(request, limit);
+    if (request.replace === true && (await this.#replace(request, limit)))
+      return await this.#statusAfter('changed', name, limit);
     await this.#run(name, limit, async (context) => {
       const shard = await router.read({ case: 'split', value: true }, 'description', context);
       // The floor needs the first native shard, which a keyspace that is open must not wait for.
@@ -143,17 +150,8 @@ export class KeyspaceAdmin implements KeyspaceService {
   }
 
   async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
-    const { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps } = checkSettings(request);
+    const value = storedSettingsOf(checkSettings(request));
     await this.#requireSupport(request, limit);
-    // A default is stored as 0, so that the replicas of an earlier release have the same state.
-    const raised = raisedLimitsOf(request);
-    const value = {
-      quotaBytes,
-      retentionMs,
-      readOnly: request.readOnly,
-      maxRequestBytes: maxRequestBytes && (raised.maxRequestBytes ?? 0),
-      maxTxnOps: maxTxnOps && (raised.maxTxnOps ?? 0),
-    };
     await this.#command(request.name, { case: 'configure', value }, limit);
     return await this.#statusAfter('changed', request.name, limit);
   }
@@ -223,6 +221,29 @@ export class KeyspaceAdmin implements KeyspaceService {
       if (value === 0) return;
       await this.#command(name, { case: 'skipTo', value }, limit);
     }
+  }
+
+  /** False if the keyspace is not open. It waits for a purge for up to half the timeout. */
+  #replace(request: RequestOf<'create'>, limit: WaitLimit): Promise<boolean> {
+    const { clock, router } = this.#options;
+    const { name, from } = request;
+    if (from === undefined) throw invalid('A replacement needs a source');
+    const value = { ...from, settings: storedSettingsOf(request) };
+    const untilMs = (clock.now() + limit.deadline) / 2;
+    return this.#run(name, limit, async (context) => {
+      if ((await this.#find(context))?.phase !== 'open') return false;
+      for (;;) {
+        try {
+          await this.#gate.run('replace', context, () =>
+            router.command({ case: 'replace', value }, context),
+          );
+          return true;
+        } catch (error) {
+          if (failureOf(error) !== 'keyspacePurging' || clock.now() >= untilMs) throw error;
+        }
+        await sleep(clock, PURGE_POLL_MS, limit.signal);
+      }
+    });
   }
 
   async #requireSupport(request: RequestOf<'configure'>, limit: WaitLimit): Promise<void> {
@@ -297,7 +318,10 @@ function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStatus | un
   const oversized = oversizedPutBytes > limits.maxRequestBytes && { oversizedPutBytes };
   const settings = { name, phase, source, quotaBytes, retentionMs, ...limits, ...oversized };
   const content = { revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId };
-  return { ...settings, readOnly: state.readOnly, ...content, ...fullnessOf(shard, quotaBytes) };
+  const { spareKeys, spareLeases } = shard;
+  const loaded = { source: state.spare?.source ?? '', keys: spareKeys, leases: spareLeases };
+  const modes = { readOnly: state.readOnly, ...(loaded.source !== '' && { replacement: loaded }) };
+  return { ...settings, ...modes, ...content, ...fullnessOf(shard, quotaBytes) };
 }
 
 function fullnessOf(
@@ -308,7 +332,20 @@ function fullnessOf(
   return { full, indexBytes, indexLimitBytes: indexBytesMax(quotaBytes) };
 }
 
-function checkSettings(settings: Partial<KeyspaceSettings>): Partial<KeyspaceSettings> {
+/** A default limit is stored as 0, so that the replicas of an earlier release have the same state. */
+function storedSettingsOf(changes: KeyspaceChanges): StoredSettings {
+  const { quotaBytes, retentionMs, readOnly, maxRequestBytes, maxTxnOps } = changes;
+  const raised = raisedLimitsOf(changes);
+  return {
+    quotaBytes,
+    retentionMs,
+    readOnly,
+    maxRequestBytes: maxRequestBytes && (raised.maxRequestBytes ?? 0),
+    maxTxnOps: maxTxnOps && (raised.maxTxnOps ?? 0),
+  };
+}
+
+function checkSettings(settings: KeyspaceChanges): KeyspaceChanges {
   const { quotaBytes = QUOTA_BYTES_MIN, retentionMs = 0 } = settings;
   if (!isWithin(quotaBytes, QUOTA_BYTES_MIN, QUOTA_BYTES_MAX)) {
     const [min, max] = [QUOTA_BYTES_MIN, QUOTA_BYTES_MAX].map((bytes) => formatSize(bytes));

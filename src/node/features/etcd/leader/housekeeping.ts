@@ -1,6 +1,6 @@
 // The commands that a keyspace's leader proposes by itself: it expires leases, compacts and trims
-// the history, and purges a deleted keyspace. The next command follows from the replicated state,
-// so a new leader continues the work.
+// the history, and purges a deleted keyspace or a replaced content. The next command follows from
+// the replicated state, so a new leader continues the work.
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
@@ -76,8 +76,9 @@ export class Housekeeping {
 
   /** Prevents hibernation. Automatic compaction does not, because an idle history does not grow. */
   get isBusy(): boolean {
-    const { state, leases } = this.#replica.machine;
+    const { state, leases, isPurgingSpare } = this.#replica.machine;
     if (!this.#replica.isLeader) return false;
+    if (isPurgingSpare) return true;
     if (state.phase !== KeyspacePhase.OPEN) return state.phase === KeyspacePhase.DELETING;
     return (leases.size > 0 && !state.readOnly) || state.trimmed < state.compacted;
   }
@@ -106,11 +107,17 @@ export class Housekeeping {
     if (!hasAppliedOwnTerm) return undefined;
     if (machine.state.phase === KeyspacePhase.DELETING) {
       const leases = take(machine.leases.all(), LEASES_PER_COMMAND);
-      return { case: 'purge', value: { leases } };
+      return this.#purgeSpare() ?? { case: 'purge', value: { leases } };
     }
     if (machine.state.phase !== KeyspacePhase.OPEN) return undefined;
-    if (machine.state.readOnly) return this.#trim(now);
-    return this.#expire() ?? this.#trim(now) ?? this.#compact(expired);
+    if (machine.state.readOnly) return this.#trim(now) ?? this.#purgeSpare();
+    return this.#expire() ?? this.#trim(now) ?? this.#compact(expired) ?? this.#purgeSpare();
+  }
+
+  #purgeSpare(): Action | undefined {
+    const { spare, isPurgingSpare } = this.#replica.machine;
+    if (spare === undefined || !isPurgingSpare) return undefined;
+    return { case: 'purgeSpare', value: { leases: take(spare.leases.all(), LEASES_PER_COMMAND) } };
   }
 
   #expire(): Action | undefined {

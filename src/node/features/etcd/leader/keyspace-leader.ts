@@ -199,6 +199,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       keys: machine?.revisions.keys ?? 0,
       leases: machine?.leases.size ?? 0,
       largestPutBytes: machine?.revisions.largestPutBytes ?? 0,
+      spareKeys: machine?.spare?.revisions.keys ?? 0,
+      spareLeases: machine?.spare?.leases.size ?? 0,
       shardId,
       leaderStoreId: this.#options.storeId(),
       appliedIndex: leader.status().commit,

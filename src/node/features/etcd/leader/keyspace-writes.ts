@@ -27,7 +27,7 @@ import { estimateCost } from './command-cost.ts';
 import { isAdmittedMarker } from './compaction-marker.ts';
 import { CostlyCalls } from './costly-calls.ts';
 import { type Call, type Leader, type Result, respond } from './leader-call.ts';
-import { needsMemory } from './space-review.ts';
+import { needsMemory, requireRoomToServe } from './space-review.ts';
 
 export interface KeyspaceWritesOptions extends Pick<StoreContext, 'enqueue'> {
   readonly clock: Clock;
@@ -73,6 +73,7 @@ export class KeyspaceWrites {
     }
     while (needsTime(action) && !shards.leaderAt(call).hasAppliedOwnTerm)
       await shards.whenReadable(call, { deadline: call.deadline, wantsEngine: true }, () => {});
+    if (action.case === 'load') requireRoomToServe(shards.leaderAt(call), this.#options.memory);
     const growthBytes = indexGrowthOf(action);
     return await this.#proposeAlone(
       { session, action, growthBytes, copiedBytes: 0, cost: 0 },

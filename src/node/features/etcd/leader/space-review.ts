@@ -10,6 +10,7 @@ import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts';
 import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
+import { etcdError } from '../etcd-error.ts';
 import type { Action } from '../state/commands.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Leader } from './leader-call.ts';
@@ -25,10 +26,18 @@ const REVIEW_MS = 1000;
 const LOG_EVERY_MS = 60_000;
 /** The used part of its limit from which a keyspace is compacted early. */
 const SHORT_PART = 0.8;
+/** The part up to which it loads a replacement. */
+const REPLACING_PART = 0.9;
 
 /** Of a vacant keyspace, only the creation needs memory. Any other command fails anyway. */
 export function needsMemory({ machine }: Leader, action: Action, growthBytes: number): boolean {
   return machine.isVacant ? action.case === 'create' : growthBytes > 0;
+}
+
+/** A replacement must not take the memory that the keyspace needs for its clients' writes. */
+export function requireRoomToServe(leader: Leader, memory: MemoryAdmission): void {
+  if (leader.machine.isOpen && memory.fillOf(leader) >= REPLACING_PART)
+    throw etcdError('replacementNoMemory');
 }
 
 export function isShortOfMemory(leader: Leader, memory: MemoryAdmission): boolean {

@@ -65,7 +65,8 @@ export function revisionAfter(
 function isWithinLimits({ session, timestamp = 0, action }: KeyspaceCommand): boolean {
   if (session !== undefined && session.clientId.length !== CLIENT_ID_BYTES) return false;
   if (timestamp > START_MAX) return false;
-  if (action.case === 'create') return action.value.revision <= START_MAX;
+  if (action.case === 'create' || action.case === 'replace')
+    return action.value.revision <= START_MAX;
   if (action.case === 'skipTo') return action.value <= START_MAX;
   if (action.case === 'grant') return action.value.ttlSeconds <= TTL_SECONDS_MAX;
   if (action.case !== 'load') return true;

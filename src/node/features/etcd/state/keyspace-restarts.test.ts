@@ -18,11 +18,12 @@ import { OverlayBatch } from '../../../core/storage/overlay-batch.ts';
 import { MemoryEngine } from '../../../core/storage/testing/memory-engine.ts';
 import { contentOf, engineReader, stampOf } from '../../kv/testing/machine-harness.ts';
 import { encodeKeyspaceCommand } from './commands.ts';
+import type { Content } from './content.ts';
 import { KeyspaceMachine } from './keyspace-machine.ts';
 
 type Action = KeyspaceCommandInit['action'];
 
-function randomAction(random: SeededRandom, { state }: KeyspaceMachine): Action {
+function randomAction(random: SeededRandom, { state, isPurgingSpare }: KeyspaceMachine): Action {
   const pick = <Item>(...items: Item[]): Item => items[random.below(items.length)] as Item;
   const key = () => utf8(pick('a', 'b', 'c', 'd', 'e'));
   const id = () => BigInt(1 + random.below(3));
@@ -42,6 +43,13 @@ function randomAction(random: SeededRandom, { state }: KeyspaceMachine): Action 
     const success = Array.from({ length: 1 + random.below(3) }, () => ({ request: request() }));
     return { case: 'txn', value: TxnRequest.encode({ success }) };
   };
+  const load = (source: string, modRevision: number): Action => {
+    const numbers = { createRevision: 1, modRevision: Math.max(1, modRevision), version: 1 };
+    const kvs = [{ key: key(), value: value(), lease: pick(0n, id()), ...numbers }];
+    return { case: 'load', value: { source, leases: [lease()], kvs } };
+  };
+  if (isPurgingSpare && random.below(2) === 0)
+    return { case: 'purgeSpare', value: { leases: [lease()] } };
   switch (state.phase) {
     case KeyspacePhase.UNSPECIFIED:
       return {
@@ -50,14 +58,21 @@ function randomAction(random: SeededRandom, { state }: KeyspaceMachine): Action 
       };
     case KeyspacePhase.DELETING:
       return { case: 'purge', value: { leases: [lease()] } };
-    case KeyspacePhase.LOADING: {
-      const numbers = { createRevision: 1, modRevision: Math.max(1, revision()), version: 1 };
-      const kvs = [{ key: key(), value: value(), lease: pick(0n, id()), ...numbers }];
-      const load = { case: 'load', value: { source: 's', leases: [lease()], kvs } } as const;
-      return pick<Action>(load, load, load, { case: 'open', value: 's' });
-    }
+    case KeyspacePhase.LOADING:
+      return random.below(4) > 0 ? load('s', revision()) : { case: 'open', value: 's' };
   }
   if (random.below(60) === 0) return { case: 'delete', value: true };
+  if (random.below(30) === 0)
+    return { case: 'configure', value: { readOnly: random.below(4) === 0 } };
+  if (random.below(30) === 0) {
+    const from = { source: pick('r', 's'), revision: pick(3, state.revision + 20) };
+    return { case: 'replace', value: { ...from, settings: { quotaBytes: pick(300, 3000, 3000) } } };
+  }
+  if (state.spare !== undefined && random.below(3) === 0) {
+    const { source, revision } = state.spare;
+    if (random.below(4) > 0) return load(source, revision - random.below(6));
+    return { case: pick('open', 'open', 'discard'), value: source };
+  }
   if (random.below(2) === 0) return txn();
   return pick<Action>(
     { case: 'grant', value: lease() },
@@ -69,14 +84,22 @@ function randomAction(random: SeededRandom, { state }: KeyspaceMachine): Action 
   );
 }
 
-function memoryOf({ state, revisions, leases }: KeyspaceMachine) {
+function memoryOf(machine: KeyspaceMachine) {
+  const { state, spare, isPurgingSpare } = machine;
+  const serving = contentMemoryOf(machine, state.phase === KeyspacePhase.DELETING);
+  return [serving, spare && contentMemoryOf(spare, isPurgingSpare)];
+}
+
+function contentMemoryOf(
+  { revisions, leases }: Pick<Content, 'revisions' | 'leases'>,
+  isPurged: boolean,
+) {
   const changes = [...revisions.changesFrom({ revision: 0, subRevision: 0 })];
   const all = Array.from(leases.all(), ({ id, deadline, keys }) => {
     // No command reads the keys of a lease while they are purged.
-    const names =
-      state.phase === KeyspacePhase.DELETING
-        ? []
-        : Array.from(keys, (keyId) => revisions.index.latestOf(keyId).key).sort();
+    const names = isPurged
+      ? []
+      : Array.from(keys, (keyId) => revisions.index.latestOf(keyId).key).sort();
     return `${id} ${deadline} ${names}`;
   });
   return {
@@ -138,6 +161,7 @@ test('a keyspace that restarts has the same results, memory and records as one t
     assert.deepEqual(await contentOf(restarting.engine), await contentOf(steady.engine));
   }
   assert.equal(phases.size, 4);
+  assert.ok(steady.machine.state.generation > 20, 'contents were replaced');
 });
 
 test('a restart between the trims of one revision changes neither usage nor records', async () => {

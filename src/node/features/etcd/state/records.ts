@@ -1,8 +1,12 @@
 // The records of a keyspace. Values have their own records, so that loading the index reads none.
+//
+//   history range | kind | position or lease id                      generation 0
+//   history range | 0x77 | generation | kind | position or lease id  after a replacement
 
-import { readU64, writeU64 } from '../../../../lib/kernel/byte-codec.ts';
+import { ByteWriter, readU64, writeU64 } from '../../../../lib/kernel/byte-codec.ts';
 import { type KeyRange, NodeBuffer, view } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import type { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ApplyBatch } from '../../../core/shard/model/state-machine.ts';
 import {
   CorruptRecordError,
@@ -17,19 +21,29 @@ export const CHANGE = 0x68;
 export const LEASE = 0x6c;
 export const VALUE = 0x76;
 
+const GENERATION = 0x77;
 const RECORD_VERSION = 1;
 /** The approximate memory of a buffered write, without its key and record. */
 const WRITE_OVERHEAD_BYTES = 135;
 
 /** Builds the keys of the records, and buffers their writes until the state machine flushes. */
 export class Records {
+  readonly #shardId: ShardId;
   readonly #prefix: Uint8Array;
   /** The records of new revisions, which `spill` may write early. They precede all other writes. */
-  readonly #appended = new WriteBuffer();
-  readonly #others = new WriteBuffer();
+  readonly #appended: WriteBuffer;
+  readonly #others: WriteBuffer;
 
-  constructor(shardId: ShardId) {
-    this.#prefix = historyRange(shardId).start;
+  constructor(shardId: ShardId, generation = 0, sibling?: Records) {
+    this.#shardId = shardId;
+    this.#prefix = prefixOf(shardId, generation);
+    this.#appended = sibling ? sibling.#appended : new WriteBuffer();
+    this.#others = sibling ? sibling.#others : new WriteBuffer();
+  }
+
+  /** The records of another generation. They share the buffers, which outlast a purged content. */
+  of(generation: number): Records {
+    return new Records(this.#shardId, generation, this);
   }
 
   get unflushedBytes(): number {
@@ -92,6 +106,24 @@ export class Records {
     key[this.#prefix.length] = kind;
     return key;
   }
+}
+
+/** Where `spill` may have written the records of commands that this state does not include. */
+export function spilledRanges(shardId: ShardId, state: KeyspaceState): readonly KeyRange[] {
+  const known = (state.spare ? [state, state.spare] : [state]).flatMap(
+    ({ generation, revision }) => {
+      const records = new Records(shardId, generation);
+      return [records.divide(CHANGE, revision).later, records.divide(VALUE, revision).later];
+    },
+  );
+  const start = prefixOf(shardId, state.lastGeneration + 1);
+  return [...known, { start, end: historyRange(shardId).end }];
+}
+
+function prefixOf(shardId: ShardId, generation: number): Uint8Array {
+  const { start } = historyRange(shardId);
+  if (generation === 0) return start;
+  return new ByteWriter(start.length + 5).raw(start).u8(GENERATION).u32(generation).finish();
 }
 
 function move(buffer: WriteBuffer, batch: ApplyBatch): void {

@@ -6,7 +6,7 @@ import {
 } from '../../../../lib/api/keyspace/keyspace-fullness.ts';
 import type { Metrics, Series } from '../../../../lib/kernel/observer.ts';
 import type { KeyspaceReport } from '../../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
-import type { Shares } from '../state/keyspace-machine.ts';
+import type { Shares } from '../state/content.ts';
 
 export interface Fullness {
   readonly shares: Shares;

@@ -862,6 +862,9 @@ export interface KeyspaceDescription {
   /** The limits that it has reached. An earlier release omits this field and the next. */
   full: string[];
   indexBytes: number | undefined;
+  /** Those of `state.spare`. */
+  spareKeys: number;
+  spareLeases: number;
 }
 
 export interface KeyspaceDescriptionInit {
@@ -878,6 +881,8 @@ export interface KeyspaceDescriptionInit {
   readonly isFull?: boolean | undefined;
   readonly full?: readonly string[] | undefined;
   readonly indexBytes?: number | undefined;
+  readonly spareKeys?: number | undefined;
+  readonly spareLeases?: number | undefined;
 }
 
 export const KeyspaceDescription: MessageCodec<KeyspaceDescriptionInit, KeyspaceDescription> =
@@ -890,6 +895,8 @@ export function writeKeyspaceDescription(
   writer: MessageWriter,
   message: KeyspaceDescriptionInit,
 ): void {
+  writer.uint64(19, message.spareLeases);
+  writer.uint64(18, message.spareKeys);
   if (message.indexBytes !== undefined) writer.presentUint64(17, message.indexBytes);
   writer.stringList(16, message.full);
   writer.bool(15, message.isFull);
@@ -922,6 +929,8 @@ export function readKeyspaceDescription(
     isFull: false,
     full: [],
     indexBytes: undefined,
+    spareKeys: 0,
+    spareLeases: 0,
   },
 ): KeyspaceDescription {
   while (reader.isBefore(end)) {
@@ -964,6 +973,12 @@ export function readKeyspaceDescription(
         break;
       case 17:
         message.indexBytes = reader.uint64();
+        break;
+      case 18:
+        message.spareKeys = reader.uint64();
+        break;
+      case 19:
+        message.spareLeases = reader.uint64();
         break;
       default:
         reader.skip();
@@ -1107,15 +1122,22 @@ export interface KeyspaceCommand {
     | { case: 'create'; value: KeyspaceState }
     | { case: 'configure'; value: KeyspaceSettings }
     | { case: 'load'; value: KeyspaceLoad }
-    /** Opens the keyspace that was loaded from this source. */
+    /** Opens the keyspace that was loaded from this source, or switches to that replacement. */
     | { case: 'open'; value: string }
     | { case: 'delete'; value: boolean }
     /** Deletes these leases and some keys of a deleted keyspace. */
     | { case: 'purge'; value: KeyspaceLeases }
     /** Continues above this revision, and compacts all earlier ones. It needs cluster version 12. */
     | { case: 'skipTo'; value: number }
-    /** Like `delete`, if the keyspace is loading from this source. It needs cluster version 12. */
+    /**
+     * Like `delete`, if the keyspace is loading from this source. It needs cluster version 12.
+     * In an open keyspace, it gives up the replacement.
+     */
     | { case: 'discard'; value: string }
+    /** Begins or resumes a replacement. It needs cluster version 16, like the next one. */
+    | { case: 'replace'; value: KeyspaceReplace }
+    /** Like `purge`, for a spare content that has no source. */
+    | { case: 'purgeSpare'; value: KeyspaceLeases }
     | { case: undefined; value?: undefined };
   /**
    * Set from cluster version 12 on, when every replica can apply a command in slices. A delete may
@@ -1148,6 +1170,8 @@ export interface KeyspaceCommandInit {
     | { readonly case: 'purge'; readonly value: KeyspaceLeasesInit }
     | { readonly case: 'skipTo'; readonly value: number }
     | { readonly case: 'discard'; readonly value: string }
+    | { readonly case: 'replace'; readonly value: KeyspaceReplaceInit }
+    | { readonly case: 'purgeSpare'; readonly value: KeyspaceLeasesInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly isSliced?: boolean | undefined;
@@ -1207,6 +1231,12 @@ export function writeKeyspaceCommand(writer: MessageWriter, message: KeyspaceCom
       break;
     case 'discard':
       writer.presentString(18, message.action.value);
+      break;
+    case 'replace':
+      writer.message(21, message.action.value, writeKeyspaceReplace);
+      break;
+    case 'purgeSpare':
+      writer.message(22, message.action.value, writeKeyspaceLeases);
       break;
   }
   if (message.timestamp !== undefined) writer.presentUint64(2, message.timestamp);
@@ -1318,6 +1348,26 @@ export function readKeyspaceCommand(
         break;
       case 18:
         message.action = { case: 'discard', value: reader.string() };
+        break;
+      case 21:
+        message.action = {
+          case: 'replace',
+          value: readKeyspaceReplace(
+            reader,
+            reader.end(),
+            message.action.case === 'replace' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      case 22:
+        message.action = {
+          case: 'purgeSpare',
+          value: readKeyspaceLeases(
+            reader,
+            reader.end(),
+            message.action.case === 'purgeSpare' ? message.action.value : undefined,
+          ),
+        };
         break;
       case 16:
         message.isSliced = reader.bool();
@@ -1460,6 +1510,53 @@ export function readKeyspaceSettings(
   return message;
 }
 
+export interface KeyspaceReplace {
+  source: string;
+  /** The revision of the new content. */
+  revision: number;
+  settings: KeyspaceSettings | undefined;
+}
+
+export interface KeyspaceReplaceInit {
+  readonly source?: string | undefined;
+  readonly revision?: number | undefined;
+  readonly settings?: KeyspaceSettingsInit | undefined;
+}
+
+export const KeyspaceReplace: MessageCodec<KeyspaceReplaceInit, KeyspaceReplace> = messageCodec(
+  'matrixkv.v1.KeyspaceReplace',
+  { write: writeKeyspaceReplace, read: readKeyspaceReplace },
+);
+
+export function writeKeyspaceReplace(writer: MessageWriter, message: KeyspaceReplaceInit): void {
+  writer.message(3, message.settings, writeKeyspaceSettings);
+  writer.uint64(2, message.revision);
+  writer.string(1, message.source);
+}
+
+export function readKeyspaceReplace(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceReplace = { source: '', revision: 0, settings: undefined },
+): KeyspaceReplace {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.source = reader.string();
+        break;
+      case 2:
+        message.revision = reader.uint64();
+        break;
+      case 3:
+        message.settings = readKeyspaceSettings(reader, reader.end(), message.settings);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export interface KeyspaceLoad {
   source: string;
   leases: KeyspaceLease[];
@@ -1535,6 +1632,10 @@ export interface KeyspaceState {
   maxTxnOps: number;
   /** No key changes, no lease begins or ends, and nothing is compacted. It needs cluster version 16. */
   readOnly: boolean;
+  /** The generation of the records that serve, and the highest one so far (ADR 0073). */
+  generation: number;
+  lastGeneration: number;
+  spare: KeyspaceSpare | undefined;
 }
 
 export interface KeyspaceStateInit {
@@ -1553,6 +1654,9 @@ export interface KeyspaceStateInit {
   readonly maxRequestBytes?: number | undefined;
   readonly maxTxnOps?: number | undefined;
   readonly readOnly?: boolean | undefined;
+  readonly generation?: number | undefined;
+  readonly lastGeneration?: number | undefined;
+  readonly spare?: KeyspaceSpareInit | undefined;
 }
 
 export const KeyspaceState: MessageCodec<KeyspaceStateInit, KeyspaceState> = messageCodec(
@@ -1561,6 +1665,9 @@ export const KeyspaceState: MessageCodec<KeyspaceStateInit, KeyspaceState> = mes
 );
 
 export function writeKeyspaceState(writer: MessageWriter, message: KeyspaceStateInit): void {
+  writer.message(18, message.spare, writeKeyspaceSpare);
+  writer.uint32(17, message.lastGeneration);
+  writer.uint32(16, message.generation);
   writer.bool(15, message.readOnly);
   writer.uint32(14, message.maxTxnOps);
   writer.uint32(13, message.maxRequestBytes);
@@ -1597,6 +1704,9 @@ export function readKeyspaceState(
     maxRequestBytes: 0,
     maxTxnOps: 0,
     readOnly: false,
+    generation: 0,
+    lastGeneration: 0,
+    spare: undefined,
   },
 ): KeyspaceState {
   while (reader.isBefore(end)) {
@@ -1645,6 +1755,96 @@ export function readKeyspaceState(
         break;
       case 15:
         message.readOnly = reader.bool();
+        break;
+      case 16:
+        message.generation = reader.uint32();
+        break;
+      case 17:
+        message.lastGeneration = reader.uint32();
+        break;
+      case 18:
+        message.spare = readKeyspaceSpare(reader, reader.end(), message.spare);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** A content beside the one that serves: a replacement that is loading, or one that is being purged. */
+export interface KeyspaceSpare {
+  /** Empty while it is purged. */ source: string;
+  /** They apply from the switch on. */
+  settings: KeyspaceSettings | undefined;
+  /** The fields below are as in KeyspaceState. */
+  generation: number;
+  revision: number;
+  trimmed: number;
+  trimmedChanges: number;
+  loaded: number;
+}
+
+export interface KeyspaceSpareInit {
+  readonly source?: string | undefined;
+  readonly settings?: KeyspaceSettingsInit | undefined;
+  readonly generation?: number | undefined;
+  readonly revision?: number | undefined;
+  readonly trimmed?: number | undefined;
+  readonly trimmedChanges?: number | undefined;
+  readonly loaded?: number | undefined;
+}
+
+export const KeyspaceSpare: MessageCodec<KeyspaceSpareInit, KeyspaceSpare> = messageCodec(
+  'matrixkv.v1.KeyspaceSpare',
+  { write: writeKeyspaceSpare, read: readKeyspaceSpare },
+);
+
+export function writeKeyspaceSpare(writer: MessageWriter, message: KeyspaceSpareInit): void {
+  writer.uint64(7, message.loaded);
+  writer.uint64(6, message.trimmedChanges);
+  writer.uint64(5, message.trimmed);
+  writer.uint64(4, message.revision);
+  writer.uint32(3, message.generation);
+  writer.message(2, message.settings, writeKeyspaceSettings);
+  writer.string(1, message.source);
+}
+
+export function readKeyspaceSpare(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceSpare = {
+    source: '',
+    settings: undefined,
+    generation: 0,
+    revision: 0,
+    trimmed: 0,
+    trimmedChanges: 0,
+    loaded: 0,
+  },
+): KeyspaceSpare {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.source = reader.string();
+        break;
+      case 2:
+        message.settings = readKeyspaceSettings(reader, reader.end(), message.settings);
+        break;
+      case 3:
+        message.generation = reader.uint32();
+        break;
+      case 4:
+        message.revision = reader.uint64();
+        break;
+      case 5:
+        message.trimmed = reader.uint64();
+        break;
+      case 6:
+        message.trimmedChanges = reader.uint64();
+        break;
+      case 7:
+        message.loaded = reader.uint64();
         break;
       default:
         reader.skip();
@@ -1761,6 +1961,6 @@ export function readKeyspaceLease(
 
 export const KEYSPACE_PROTO: ProtoFile = {
   descriptor:
-    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIroDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXQSNwoFZ3JvdXAYDCABKAsyHy5tYXRyaXhrdi52MS5LZXlzcGFjZVdyaXRlR3JvdXBIAFIFZ3JvdXBCBgoEY2FsbCLVBAoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbhIdCglsZWFzZV9pZHMYCiABKAxIAFIIbGVhc2VJZHMSOwoIb3V0Y29tZXMYDCABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVzSABSCG91dGNvbWVzQggKBnJlc3VsdCJIChJLZXlzcGFjZVdyaXRlR3JvdXASMgoGd3JpdGVzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VXcml0ZVIGd3JpdGVzIlEKDUtleXNwYWNlV3JpdGUSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SEAoDdHhuGAIgASgMUgN0eG4iLgoQS2V5c3BhY2VPdXRjb21lcxIaCghvdXRjb21lcxgBIAMoDFIIb3V0Y29tZXMiUQoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SIQoMc3ViX3JldmlzaW9uGAIgASgEUgtzdWJSZXZpc2lvbiKXAgoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5EiEKDGlzX3Jlc3RhcnRlZBgFIAEoCFILaXNSZXN0YXJ0ZWQSFgoGcmVhZGVyGAYgASgEUgZyZWFkZXISJwoPbmVlZGVkX3JldmlzaW9uGAcgASgEUg5uZWVkZWRSZXZpc2lvbiLAAQoRS2V5c3BhY2VSYW5nZVBhZ2USIgoDa3ZzGAEgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMSFwoHaXNfbGFzdBgCIAEoCFIGaXNMYXN0EhQKBWNvdW50GAMgASgEUgVjb3VudBISCgRtb3JlGAQgASgIUgRtb3JlEh8KC3RvdGFsX2J5dGVzGAUgASgEUgp0b3RhbEJ5dGVzEiMKDWVuY29kZWRfYnl0ZXMYBiABKARSDGVuY29kZWRCeXRlcyK5AQoPS2V5c3BhY2VIaXN0b3J5EjEKBGZyb20YASABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUgRmcm9tEiMKDWxhc3RfcmV2aXNpb24YAiABKARSDGxhc3RSZXZpc2lvbhI2CgV3YXRjaBgDIAEoCzIgLmV0Y2RzZXJ2ZXJwYi5XYXRjaENyZWF0ZVJlcXVlc3RSBXdhdGNoEhYKBnJlYWRlchgEIAEoBFIGcmVhZGVyIo0BChNLZXlzcGFjZUhpc3RvcnlQYWdlEiUKBmV2ZW50cxgBIAMoCzINLm12Y2NwYi5FdmVudFIGZXZlbnRzEjEKBG5leHQYAiABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUgRuZXh0EhwKCWNvbXBhY3RlZBgDIAEoBFIJY29tcGFjdGVkIkQKDktleXNwYWNlTGVhc2VzEjIKBmxlYXNlcxgBIAMoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VSBmxlYXNlcyK8AwoTS2V5c3BhY2VEZXNjcmlwdGlvbhISCgRuYW1lGAEgASgJUgRuYW1lEjAKBXN0YXRlGAIgASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZVIFc3RhdGUSHQoKc2l6ZV9ieXRlcxgDIAEoBFIJc2l6ZUJ5dGVzEh0KCmxpdmVfYnl0ZXMYBCABKARSCWxpdmVCeXRlcxISCgRrZXlzGAUgASgEUgRrZXlzEhYKBmxlYXNlcxgGIAEoBFIGbGVhc2VzEhkKCHNoYXJkX2lkGAcgASgEUgdzaGFyZElkEiYKD2xlYWRlcl9zdG9yZV9pZBgIIAEoBFINbGVhZGVyU3RvcmVJZBIjCg1hcHBsaWVkX2luZGV4GAkgASgEUgxhcHBsaWVkSW5kZXgSKgoRbGFyZ2VzdF9wdXRfYnl0ZXMYCiABKA1SD2xhcmdlc3RQdXRCeXRlcxIXCgdpc19mdWxsGA8gASgIUgZpc0Z1bGwSEgoEZnVsbBgQIAMoCVIEZnVsbBIkCgtpbmRleF9ieXRlcxgRIAEoBEgAUgppbmRleEJ5dGVziAEBQg4KDF9pbmRleF9ieXRlcyISChBFdGNkUG9ydHNSZXF1ZXN0IlQKEUV0Y2RQb3J0c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSKwoFcG9ydHMYAiADKAsyFS5tYXRyaXhrdi52MS5FdGNkUG9ydFIFcG9ydHMiTgoIRXRjZFBvcnQSEgoEaG9zdBgBIAEoCVIEaG9zdBISCgRwb3J0GAIgASgNUgRwb3J0EhoKCGtleXNwYWNlGAMgASgJUghrZXlzcGFjZSLjBQoPS2V5c3BhY2VDb21tYW5kEi4KB3Nlc3Npb24YASABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uEiEKCXRpbWVzdGFtcBgCIAEoBEgBUgl0aW1lc3RhbXCIAQESEgoDdHhuGAMgASgMSABSA3R4bhIaCgdjb21wYWN0GAQgASgDSABSB2NvbXBhY3QSMgoFZ3JhbnQYBSABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlSABSBWdyYW50EhoKBXJlbmV3GAYgASgDQgIwAUgAUgVyZW5ldxIcCgZyZXZva2UYByABKANCAjABSABSBnJldm9rZRI1CgZleHBpcmUYCCABKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlc0gAUgZleHBpcmUSFAoEdHJpbRgJIAEoBEgAUgR0cmltEjQKBmNyZWF0ZRgKIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3RhdGVIAFIGY3JlYXRlEj0KCWNvbmZpZ3VyZRgLIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlU2V0dGluZ3NIAFIJY29uZmlndXJlEi8KBGxvYWQYDCABKAsyGS5tYXRyaXhrdi52MS5LZXlzcGFjZUxvYWRIAFIEbG9hZBIUCgRvcGVuGA0gASgJSABSBG9wZW4SGAoGZGVsZXRlGA4gASgISABSBmRlbGV0ZRIzCgVwdXJnZRgPIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBXB1cmdlEhkKB3NraXBfdG8YESABKARIAFIGc2tpcFRvEhoKB2Rpc2NhcmQYEiABKAlIAFIHZGlzY2FyZBIbCglpc19zbGljZWQYECABKAhSCGlzU2xpY2VkEhsKCWlzX2V4ZW1wdBgUIAEoCFIIaXNFeGVtcHRCCAoGYWN0aW9uQgwKCl90aW1lc3RhbXAingEKD0tleXNwYWNlT3V0Y29tZRIYCgdmYWlsdXJlGAEgASgJUgdmYWlsdXJlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhIaCghicmFuY2hlcxgDIAMoCFIIYnJhbmNoZXMSGAoHY2hhbmdlcxgEIAMoBFIHY2hhbmdlcxIfCgt0dGxfc2Vjb25kcxgFIAEoBFIKdHRsU2Vjb25kcyKtAgoQS2V5c3BhY2VTZXR0aW5ncxIkCgtxdW90YV9ieXRlcxgBIAEoBEgAUgpxdW90YUJ5dGVziAEBEiYKDHJldGVudGlvbl9tcxgCIAEoBEgBUgtyZXRlbnRpb25Nc4gBARIvChFtYXhfcmVxdWVzdF9ieXRlcxgDIAEoDUgCUg9tYXhSZXF1ZXN0Qnl0ZXOIAQESIwoLbWF4X3R4bl9vcHMYBCABKA1IA1IJbWF4VHhuT3BziAEBEiAKCXJlYWRfb25seRgFIAEoCEgEUghyZWFkT25seYgBAUIOCgxfcXVvdGFfYnl0ZXNCDwoNX3JldGVudGlvbl9tc0IUChJfbWF4X3JlcXVlc3RfYnl0ZXNCDgoMX21heF90eG5fb3BzQgwKCl9yZWFkX29ubHkifgoMS2V5c3BhY2VMb2FkEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEjIKBmxlYXNlcxgCIAMoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VSBmxlYXNlcxIiCgNrdnMYAyADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cyLxAwoNS2V5c3BhY2VTdGF0ZRIwCgVwaGFzZRgBIAEoDjIaLm1hdHJpeGt2LnYxLktleXNwYWNlUGhhc2VSBXBoYXNlEhIKAmlkGAIgASgEQgIwAVICaWQSFgoGc291cmNlGAMgASgJUgZzb3VyY2USHwoLcXVvdGFfYnl0ZXMYBCABKARSCnF1b3RhQnl0ZXMSIQoMcmV0ZW50aW9uX21zGAUgASgEUgtyZXRlbnRpb25NcxIaCghyZXZpc2lvbhgGIAEoBFIIcmV2aXNpb24SHAoJY29tcGFjdGVkGAcgASgEUgljb21wYWN0ZWQSGAoHdHJpbW1lZBgIIAEoBFIHdHJpbW1lZBIWCgZsb2FkZWQYCSABKARSBmxvYWRlZBIbCglvcGVuZWRfYXQYCiABKARSCG9wZW5lZEF0EiMKDXNlc3Npb25fZmxvb3IYCyABKAxSDHNlc3Npb25GbG9vchInCg90cmltbWVkX2NoYW5nZXMYDCABKARSDnRyaW1tZWRDaGFuZ2VzEioKEW1heF9yZXF1ZXN0X2J5dGVzGA0gASgNUg9tYXhSZXF1ZXN0Qnl0ZXMSHgoLbWF4X3R4bl9vcHMYDiABKA1SCW1heFR4bk9wcxIbCglyZWFkX29ubHkYDyABKAhSCHJlYWRPbmx5IqABCg5LZXlzcGFjZUNoYW5nZRIQCgNrZXkYASABKAxSA2tleRInCg9jcmVhdGVfcmV2aXNpb24YAiABKARSDmNyZWF0ZVJldmlzaW9uEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SGAoFbGVhc2UYBCABKANCAjABUgVsZWFzZRIfCgt2YWx1ZV9ieXRlcxgFIAEoBFIKdmFsdWVCeXRlcyJgCg1LZXlzcGFjZUxlYXNlEhIKAmlkGAEgASgDQgIwAVICaWQSHwoLdHRsX3NlY29uZHMYAiABKARSCnR0bFNlY29uZHMSGgoIZGVhZGxpbmUYAyABKARSCGRlYWRsaW5lKoEBCg1LZXlzcGFjZVBoYXNlEh4KGktFWVNQQUNFX1BIQVNFX1VOU1BFQ0lGSUVEEAASGgoWS0VZU1BBQ0VfUEhBU0VfTE9BRElORxABEhcKE0tFWVNQQUNFX1BIQVNFX09QRU4QAhIbChdLRVlTUEFDRV9QSEFTRV9ERUxFVElORxADQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
+    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIroDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXQSNwoFZ3JvdXAYDCABKAsyHy5tYXRyaXhrdi52MS5LZXlzcGFjZVdyaXRlR3JvdXBIAFIFZ3JvdXBCBgoEY2FsbCLVBAoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbhIdCglsZWFzZV9pZHMYCiABKAxIAFIIbGVhc2VJZHMSOwoIb3V0Y29tZXMYDCABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVzSABSCG91dGNvbWVzQggKBnJlc3VsdCJIChJLZXlzcGFjZVdyaXRlR3JvdXASMgoGd3JpdGVzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VXcml0ZVIGd3JpdGVzIlEKDUtleXNwYWNlV3JpdGUSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SEAoDdHhuGAIgASgMUgN0eG4iLgoQS2V5c3BhY2VPdXRjb21lcxIaCghvdXRjb21lcxgBIAMoDFIIb3V0Y29tZXMiUQoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SIQoMc3ViX3JldmlzaW9uGAIgASgEUgtzdWJSZXZpc2lvbiKXAgoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5EiEKDGlzX3Jlc3RhcnRlZBgFIAEoCFILaXNSZXN0YXJ0ZWQSFgoGcmVhZGVyGAYgASgEUgZyZWFkZXISJwoPbmVlZGVkX3JldmlzaW9uGAcgASgEUg5uZWVkZWRSZXZpc2lvbiLAAQoRS2V5c3BhY2VSYW5nZVBhZ2USIgoDa3ZzGAEgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMSFwoHaXNfbGFzdBgCIAEoCFIGaXNMYXN0EhQKBWNvdW50GAMgASgEUgVjb3VudBISCgRtb3JlGAQgASgIUgRtb3JlEh8KC3RvdGFsX2J5dGVzGAUgASgEUgp0b3RhbEJ5dGVzEiMKDWVuY29kZWRfYnl0ZXMYBiABKARSDGVuY29kZWRCeXRlcyK5AQoPS2V5c3BhY2VIaXN0b3J5EjEKBGZyb20YASABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUgRmcm9tEiMKDWxhc3RfcmV2aXNpb24YAiABKARSDGxhc3RSZXZpc2lvbhI2CgV3YXRjaBgDIAEoCzIgLmV0Y2RzZXJ2ZXJwYi5XYXRjaENyZWF0ZVJlcXVlc3RSBXdhdGNoEhYKBnJlYWRlchgEIAEoBFIGcmVhZGVyIo0BChNLZXlzcGFjZUhpc3RvcnlQYWdlEiUKBmV2ZW50cxgBIAMoCzINLm12Y2NwYi5FdmVudFIGZXZlbnRzEjEKBG5leHQYAiABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUgRuZXh0EhwKCWNvbXBhY3RlZBgDIAEoBFIJY29tcGFjdGVkIkQKDktleXNwYWNlTGVhc2VzEjIKBmxlYXNlcxgBIAMoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VSBmxlYXNlcyL+AwoTS2V5c3BhY2VEZXNjcmlwdGlvbhISCgRuYW1lGAEgASgJUgRuYW1lEjAKBXN0YXRlGAIgASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZVIFc3RhdGUSHQoKc2l6ZV9ieXRlcxgDIAEoBFIJc2l6ZUJ5dGVzEh0KCmxpdmVfYnl0ZXMYBCABKARSCWxpdmVCeXRlcxISCgRrZXlzGAUgASgEUgRrZXlzEhYKBmxlYXNlcxgGIAEoBFIGbGVhc2VzEhkKCHNoYXJkX2lkGAcgASgEUgdzaGFyZElkEiYKD2xlYWRlcl9zdG9yZV9pZBgIIAEoBFINbGVhZGVyU3RvcmVJZBIjCg1hcHBsaWVkX2luZGV4GAkgASgEUgxhcHBsaWVkSW5kZXgSKgoRbGFyZ2VzdF9wdXRfYnl0ZXMYCiABKA1SD2xhcmdlc3RQdXRCeXRlcxIXCgdpc19mdWxsGA8gASgIUgZpc0Z1bGwSEgoEZnVsbBgQIAMoCVIEZnVsbBIkCgtpbmRleF9ieXRlcxgRIAEoBEgAUgppbmRleEJ5dGVziAEBEh0KCnNwYXJlX2tleXMYEiABKARSCXNwYXJlS2V5cxIhCgxzcGFyZV9sZWFzZXMYEyABKARSC3NwYXJlTGVhc2VzQg4KDF9pbmRleF9ieXRlcyISChBFdGNkUG9ydHNSZXF1ZXN0IlQKEUV0Y2RQb3J0c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSKwoFcG9ydHMYAiADKAsyFS5tYXRyaXhrdi52MS5FdGNkUG9ydFIFcG9ydHMiTgoIRXRjZFBvcnQSEgoEaG9zdBgBIAEoCVIEaG9zdBISCgRwb3J0GAIgASgNUgRwb3J0EhoKCGtleXNwYWNlGAMgASgJUghrZXlzcGFjZSLdBgoPS2V5c3BhY2VDb21tYW5kEi4KB3Nlc3Npb24YASABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uEiEKCXRpbWVzdGFtcBgCIAEoBEgBUgl0aW1lc3RhbXCIAQESEgoDdHhuGAMgASgMSABSA3R4bhIaCgdjb21wYWN0GAQgASgDSABSB2NvbXBhY3QSMgoFZ3JhbnQYBSABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlSABSBWdyYW50EhoKBXJlbmV3GAYgASgDQgIwAUgAUgVyZW5ldxIcCgZyZXZva2UYByABKANCAjABSABSBnJldm9rZRI1CgZleHBpcmUYCCABKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlc0gAUgZleHBpcmUSFAoEdHJpbRgJIAEoBEgAUgR0cmltEjQKBmNyZWF0ZRgKIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3RhdGVIAFIGY3JlYXRlEj0KCWNvbmZpZ3VyZRgLIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlU2V0dGluZ3NIAFIJY29uZmlndXJlEi8KBGxvYWQYDCABKAsyGS5tYXRyaXhrdi52MS5LZXlzcGFjZUxvYWRIAFIEbG9hZBIUCgRvcGVuGA0gASgJSABSBG9wZW4SGAoGZGVsZXRlGA4gASgISABSBmRlbGV0ZRIzCgVwdXJnZRgPIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBXB1cmdlEhkKB3NraXBfdG8YESABKARIAFIGc2tpcFRvEhoKB2Rpc2NhcmQYEiABKAlIAFIHZGlzY2FyZBI4CgdyZXBsYWNlGBUgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VSZXBsYWNlSABSB3JlcGxhY2USPgoLcHVyZ2Vfc3BhcmUYFiABKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlc0gAUgpwdXJnZVNwYXJlEhsKCWlzX3NsaWNlZBgQIAEoCFIIaXNTbGljZWQSGwoJaXNfZXhlbXB0GBQgASgIUghpc0V4ZW1wdEIICgZhY3Rpb25CDAoKX3RpbWVzdGFtcCKeAQoPS2V5c3BhY2VPdXRjb21lEhgKB2ZhaWx1cmUYASABKAlSB2ZhaWx1cmUSGgoIcmV2aXNpb24YAiABKARSCHJldmlzaW9uEhoKCGJyYW5jaGVzGAMgAygIUghicmFuY2hlcxIYCgdjaGFuZ2VzGAQgAygEUgdjaGFuZ2VzEh8KC3R0bF9zZWNvbmRzGAUgASgEUgp0dGxTZWNvbmRzIq0CChBLZXlzcGFjZVNldHRpbmdzEiQKC3F1b3RhX2J5dGVzGAEgASgESABSCnF1b3RhQnl0ZXOIAQESJgoMcmV0ZW50aW9uX21zGAIgASgESAFSC3JldGVudGlvbk1ziAEBEi8KEW1heF9yZXF1ZXN0X2J5dGVzGAMgASgNSAJSD21heFJlcXVlc3RCeXRlc4gBARIjCgttYXhfdHhuX29wcxgEIAEoDUgDUgltYXhUeG5PcHOIAQESIAoJcmVhZF9vbmx5GAUgASgISARSCHJlYWRPbmx5iAEBQg4KDF9xdW90YV9ieXRlc0IPCg1fcmV0ZW50aW9uX21zQhQKEl9tYXhfcmVxdWVzdF9ieXRlc0IOCgxfbWF4X3R4bl9vcHNCDAoKX3JlYWRfb25seSKAAQoPS2V5c3BhY2VSZXBsYWNlEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhI5CghzZXR0aW5ncxgDIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlU2V0dGluZ3NSCHNldHRpbmdzIn4KDEtleXNwYWNlTG9hZBIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRIyCgZsZWFzZXMYAiADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMSIgoDa3ZzGAMgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMi7AQKDUtleXNwYWNlU3RhdGUSMAoFcGhhc2UYASABKA4yGi5tYXRyaXhrdi52MS5LZXlzcGFjZVBoYXNlUgVwaGFzZRISCgJpZBgCIAEoBEICMAFSAmlkEhYKBnNvdXJjZRgDIAEoCVIGc291cmNlEh8KC3F1b3RhX2J5dGVzGAQgASgEUgpxdW90YUJ5dGVzEiEKDHJldGVudGlvbl9tcxgFIAEoBFILcmV0ZW50aW9uTXMSGgoIcmV2aXNpb24YBiABKARSCHJldmlzaW9uEhwKCWNvbXBhY3RlZBgHIAEoBFIJY29tcGFjdGVkEhgKB3RyaW1tZWQYCCABKARSB3RyaW1tZWQSFgoGbG9hZGVkGAkgASgEUgZsb2FkZWQSGwoJb3BlbmVkX2F0GAogASgEUghvcGVuZWRBdBIjCg1zZXNzaW9uX2Zsb29yGAsgASgMUgxzZXNzaW9uRmxvb3ISJwoPdHJpbW1lZF9jaGFuZ2VzGAwgASgEUg50cmltbWVkQ2hhbmdlcxIqChFtYXhfcmVxdWVzdF9ieXRlcxgNIAEoDVIPbWF4UmVxdWVzdEJ5dGVzEh4KC21heF90eG5fb3BzGA4gASgNUgltYXhUeG5PcHMSGwoJcmVhZF9vbmx5GA8gASgIUghyZWFkT25seRIeCgpnZW5lcmF0aW9uGBAgASgNUgpnZW5lcmF0aW9uEicKD2xhc3RfZ2VuZXJhdGlvbhgRIAEoDVIObGFzdEdlbmVyYXRpb24SMAoFc3BhcmUYEiABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVNwYXJlUgVzcGFyZSL5AQoNS2V5c3BhY2VTcGFyZRIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRI5CghzZXR0aW5ncxgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlU2V0dGluZ3NSCHNldHRpbmdzEh4KCmdlbmVyYXRpb24YAyABKA1SCmdlbmVyYXRpb24SGgoIcmV2aXNpb24YBCABKARSCHJldmlzaW9uEhgKB3RyaW1tZWQYBSABKARSB3RyaW1tZWQSJwoPdHJpbW1lZF9jaGFuZ2VzGAYgASgEUg50cmltbWVkQ2hhbmdlcxIWCgZsb2FkZWQYByABKARSBmxvYWRlZCKgAQoOS2V5c3BhY2VDaGFuZ2USEAoDa2V5GAEgASgMUgNrZXkSJwoPY3JlYXRlX3JldmlzaW9uGAIgASgEUg5jcmVhdGVSZXZpc2lvbhIYCgd2ZXJzaW9uGAMgASgEUgd2ZXJzaW9uEhgKBWxlYXNlGAQgASgDQgIwAVIFbGVhc2USHwoLdmFsdWVfYnl0ZXMYBSABKARSCnZhbHVlQnl0ZXMiYAoNS2V5c3BhY2VMZWFzZRISCgJpZBgBIAEoA0ICMAFSAmlkEh8KC3R0bF9zZWNvbmRzGAIgASgEUgp0dGxTZWNvbmRzEhoKCGRlYWRsaW5lGAMgASgEUghkZWFkbGluZSqBAQoNS2V5c3BhY2VQaGFzZRIeChpLRVlTUEFDRV9QSEFTRV9VTlNQRUNJRklFRBAAEhoKFktFWVNQQUNFX1BIQVNFX0xPQURJTkcQARIXChNLRVlTUEFDRV9QSEFTRV9PUEVOEAISGwoXS0VZU1BBQ0VfUEhBU0VfREVMRVRJTkcQA0IYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
   imports: [MVCC_PROTO, RPC_PROTO, SHARD_PROTO],
 };
