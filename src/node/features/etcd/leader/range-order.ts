@@ -12,7 +12,7 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { etcdError } from '../etcd-error.ts';
-import { ITEM_BYTES, PAGE_BYTES, PAGE_KEYS, VISITED_KEYS_MAX } from '../etcd-limits.ts';
+import { ITEM_BYTES, PAGE_KEYS, VISITED_KEYS_MAX } from '../etcd-limits.ts';
 import type { Change } from '../state/keys/change.ts';
 import type { Batch } from '../state/keys/key-index.ts';
 import { type IndexRange, type Position, rangeOf } from '../state/positions.ts';
@@ -36,6 +36,13 @@ export interface RangeSource extends Source {
   hold(bytes: number): void;
 }
 
+export interface RemainingKeys {
+  /** The keys after those of the earlier pages. They may end one key after the limit. */
+  readonly batches: Iterable<Batch>;
+  /** Keeps a sorted order for the next page, or drops it after the last one. */
+  readonly endPage?: (isLast: boolean) => void;
+}
+
 /** The ids of the changes in the sorted ranges that are being read, so that no page sorts again. */
 const ORDERS = new WeakMap<Revisions, Map<string, Uint32Array>>();
 const ORDERS_MAX = 4;
@@ -49,35 +56,25 @@ export function isInKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {
   return sortTarget === Target.KEY && sortOrder !== Order.DESCEND;
 }
 
-/** The keys after those of the earlier pages. They may end one key after the limit. */
-export function* remainingKeys(query: PageQuery, source: RangeSource): Steps<Iterable<Batch>> {
+export function* remainingKeys(query: PageQuery, source: RangeSource): Steps<RemainingKeys> {
   const { request, position, offset, lastKey } = query;
   const { revisions } = source;
   if (request.sortTarget === Target.KEY) {
     const range = rangeOf(request);
     const last = toMapKey(lastKey);
     const rest = isInKeyOrder(request) ? { ...range, start: `${last}\0` } : { ...range, end: last };
-    return matching(query, offset > 0 ? rest : range, revisions);
+    return { batches: matching(query, offset > 0 ? rest : range, revisions) };
   }
   const orders = ORDERS.get(revisions) ?? new Map<string, Uint32Array>();
   ORDERS.set(revisions, orders);
   const name = `${position.revision}.${position.subRevision}/${toMapKey(RangeRequest.encode(request))}`;
   const ids = orders.get(name) ?? Uint32Array.from(yield* sorted(query, source));
-  const rest = ids.subarray(offset);
-  if (fitsOnePage(rest, request, revisions)) orders.delete(name);
-  else orders.set(name, ids);
-  forgetOldest(orders, ORDERS_MAX);
-  return batchesOf(rest, revisions);
-}
-
-/** A page takes another key until it has `PAGE_BYTES`. */
-function fitsOnePage(ids: Uint32Array, { keysOnly }: RangeRequest, { index }: Revisions): boolean {
-  if (ids.length > PAGE_KEYS) return false;
-  const bytes = ids.subarray(0, -1).reduce((sum, id) => {
-    const { keyBytes, valueBytes } = index.change(id);
-    return sum + ITEM_BYTES + keyBytes + (keysOnly ? 0 : valueBytes);
-  }, 0);
-  return bytes < PAGE_BYTES;
+  const endPage = (isLast: boolean): void => {
+    if (isLast) orders.delete(name);
+    else orders.set(name, ids);
+    forgetOldest(orders, ORDERS_MAX);
+  };
+  return { batches: batchesOf(ids.subarray(offset), revisions), endPage };
 }
 
 function* matching(

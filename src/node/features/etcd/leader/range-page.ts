@@ -27,15 +27,20 @@ export function* readRangePage(
   // etcd serves `keysOnly` from its index, and so reports no leases.
   const hidesLease = keysOnly && request.sortTarget !== Target.VALUE;
   let left = limit > 0 ? limit - offset : Number.POSITIVE_INFINITY;
-  for (const { changes, cost } of yield* remainingKeys(query, source)) {
+  const { batches, endPage } = yield* remainingKeys(query, source);
+  const end = (): KeyspaceRangePage => {
+    endPage?.(page.isLast);
+    return page;
+  };
+  for (const { changes, cost } of batches) {
     yield cost;
     for (const change of changes) {
       page.more = left <= 0;
-      if (page.more) return page;
+      if (page.more) return end();
       left -= 1;
       page.isLast &&= page.totalBytes < PAGE_BYTES && kvs.length < PAGE_KEYS;
       // The first page keeps iterating when it is full, to measure the size of the complete result.
-      if (!page.isLast && !isFirst) return page;
+      if (!page.isLast && !isFirst) return end();
       if (isFirst && !needsCount) page.count += 1;
       const { keyBytes, createRevision, revision: modRevision, version } = change;
       const valueBytes = keysOnly ? 0 : change.valueBytes;
@@ -49,5 +54,5 @@ export function* readRangePage(
       yield RECORD_COST + keyBytes + valueBytes;
     }
   }
-  return page;
+  return end();
 }
