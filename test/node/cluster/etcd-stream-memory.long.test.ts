@@ -13,6 +13,7 @@ import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { Election } from '../../../src/lib/wire/gen/etcd/election_pb.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { SnapshotCalls } from '../../../src/node/features/etcd/api/snapshot-calls.ts';
 import { runBudgeted } from '../../../src/node/features/etcd/etcd-call.ts';
 import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
 import { GrpcSink } from '../../../src/node/features/etcd/server/grpc-sink.ts';
@@ -50,8 +51,9 @@ interface Opened {
   close(): void;
 }
 
-function openJson(path: string, body: object): Opened {
-  const sent = request(`${gateway.url}/v3/${path}`, { method: 'POST', agent: false });
+function openJson(path: string, body: object, keyspace = 'default'): Opened {
+  const headers = { 'matrixkv-keyspace': keyspace };
+  const sent = request(`${gateway.url}/v3/${path}`, { method: 'POST', agent: false, headers });
   sent.on('error', () => {}).end(JSON.stringify(body));
   return { response: once(sent, 'response').then(([one]) => one), close: () => sent.destroy() };
 }
@@ -112,6 +114,31 @@ for (const [name, open, responsesBefore] of [
     assert.equal(sentWithoutMemory, responsesBefore);
   });
 }
+
+test('a JSON client that stalls holds one page of a snapshot, and its turn for a minute', async (t) => {
+  const target = { keyspace: 'large' };
+  await create('large');
+  for (let key = 0; key < 24; key += 1) await put(`${key}`, new Uint8Array(1e6), target);
+  const send = t.mock.method(JsonStream.prototype, 'send');
+  const run = t.mock.method(SnapshotCalls.prototype, 'snapshot');
+  const { response, close } = openJson('maintenance/snapshot', {}, target.keyspace);
+  t.after(close);
+  void response.then((body) => body.on('error', () => {}));
+  await eventually('the snapshot begins', () => send.mock.callCount() > 0);
+  let failure: unknown;
+  run.mock.calls[0]?.result?.catch((error: unknown) => {
+    failure = error;
+  });
+  // The socket's buffers fill in real time.
+  await until({ what: 'the snapshot ends', withinMs: 60_000, pollMs: 20 }, async () => {
+    assert.ok(admission.responseBytes < 4e6, `${admission.responseBytes} bytes`);
+    await cluster.run(5000);
+    return failure === undefined ? 'it still runs' : '';
+  });
+  assert.match(String(failure), /not read the snapshot for a minute/);
+  close();
+  await eventually('all is freed', () => admission.watchers + admission.responseBytes === 0);
+});
 
 test('a stream that has waited for memory reads nothing after a revocation', async (t) => {
   let isRevoked = false;
