@@ -12,6 +12,7 @@ import type { MessageCodec } from '../wire/protobuf/message-codec.ts';
 import { hasMagic, META_BYTES } from './bbolt-format.ts';
 import { BboltReader, type FileBytes, truncated } from './bbolt-reader.ts';
 import { BUCKET, COMPACTIONS, HASH_BYTES, readRevisionKey } from './etcd-schema.ts';
+import { KeySet } from './key-set.ts';
 
 /** Every page size is a multiple of it. */
 const BLOCK_BYTES = 4096;
@@ -49,22 +50,19 @@ export class SnapshotReader {
     );
   }
 
-  /** The keys that exist at the revision, newest first. It holds all their names meanwhile. */
+  /** The keys that exist at the revision, newest first. They are views of their pages. */
   *keys(): Generator<KeyspaceKey> {
-    const seen = new Set<string>();
+    const seen = new KeySet();
     for (const entry of this.#database.entries(BUCKET.keys)) {
       const { revision, isTombstone } = readRevisionKey(entry.key);
-      // The copy lets the page go, which may also hold large values that were overwritten.
-      const kv = decode(KeyValue, Buffer.from(entry.value));
+      const kv = decode(KeyValue, entry.value);
       const { key, createRevision, modRevision, version } = kv;
       // Such a record only raises the revision, as etcdutl's `--bump-revision` does.
       if (entry.value.length === 0) continue;
       const isPut = modRevision === revision && Math.min(createRevision, version) > 0;
       if (key.length === 0 || !(isTombstone || isPut))
         throw new DecodeError(`the record of revision ${revision} is invalid`);
-      const name = toMapKey(key);
-      if (!isTombstone && !seen.has(name)) yield kv;
-      seen.add(name);
+      if (seen.add(key) && !isTombstone) yield kv;
     }
   }
 }

@@ -53,6 +53,20 @@ for (const [count, valueBytesMax] of [
     assert.equal(reader.revision, 1e13);
   });
 
+test('leases are in the order of their bytes, which bbolt needs to find them', () => {
+  const writer = new SnapshotWriter({ revision: 1, keys: 0, encodedBytes: 0, leases: 5 });
+  const ttls = new Map([256n, -1n, 9n, -(2n ** 63n), 10n].map((id) => [id, 60]));
+  const { leases } = new SnapshotReader(
+    fileOf(Buffer.concat([...writer.start(), ...writer.finish(ttls)])),
+  );
+  assert.deepEqual(leases.map(({ id }) => id).reverse(), [9n, 10n, 256n, -(2n ** 63n), -1n]);
+});
+
+test('only the newest record of a key counts, among many', () => {
+  const keys = generateKeys(4, 9000, 0).map((one, at) => ({ ...one, key: utf8(`${at % 4000}`) }));
+  assert.deepEqual(plain(read(write(keys)).reverse()), plain(keys.slice(-4000)));
+});
+
 test('the file is hardly larger than its content', () => {
   const keys = generateKeys(1, 2000, 4000);
   const valueBytes = keys.reduce((sum, { value }) => sum + value.length, 0);
