@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { copyFromEtcd } from '../../../src/cli/keyspace/copy/copy-from-etcd.ts';
 import { copyToEtcd } from '../../../src/cli/keyspace/copy/copy-to-etcd.ts';
 import { type EtcdChannel, EtcdClient } from '../../../src/cli/keyspace/copy/etcd-client.ts';
+import { etcdSource } from '../../../src/cli/keyspace/copy/etcd-source.ts';
 import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { revisionFloorAt } from '../../../src/lib/api/kv/version-floor.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
@@ -112,7 +113,9 @@ async function copy(direction: Direction, hook: Hook = (call) => call()): Promis
   const etcd = new EtcdClient(target, 30_000, channel);
   const reports = { onProgress() {}, warn() {} };
   const job = { name: 'k', keyspaces: { service, limit }, etcd, clock, random, ...reports };
-  await (direction === 'from' ? copyFromEtcd(job, {}) : copyToEtcd(job));
+  await (direction === 'from'
+    ? copyFromEtcd({ ...job, etcd: etcdSource(etcd) }, {})
+    : copyToEtcd(job));
 }
 
 /** False if the copy has reported a failure. */

@@ -15,6 +15,8 @@ import { KEY_BYTES_MAX } from '../../../node/features/etcd/etcd-limits.ts';
 import { type Page, putSizeOf } from './copy.ts';
 import type { EtcdClient } from './etcd-client.ts';
 
+type Keys = Pick<Page, 'keys'>;
+
 interface Sides {
   readonly name: string;
   readonly etcd: EtcdClient;
@@ -22,15 +24,18 @@ interface Sides {
 }
 
 /** The stored keys do not show how large the requests of the etcd's clients are. */
-export async function warnIfEtcdAllowsMore(
-  { name, etcd, warn }: Sides,
-  { maxRequestBytes, maxTxnOps }: RequestLimits,
-): Promise<void> {
+export async function findHigherLimits(
+  etcd: EtcdClient,
+  { name, maxRequestBytes, maxTxnOps }: RequestLimits & { readonly name: string },
+): Promise<readonly string[]> {
+  const warnings: string[] = [];
   const report = (limit: string, flag: string, isHighest: boolean): void => {
     const remedy = isHighest
       ? 'No keyspace allows more, so check that its clients stay within it'
       : `If its clients need more, raise it with \`mkv keyspace set ${name} ${flag}\``;
-    warn(`${etcd.description} allows more than ${limit}, the limit of keyspace ${name}. ${remedy}`);
+    warnings.push(
+      `${etcd.description} allows more than ${limit}, the limit of keyspace ${name}. ${remedy}`,
+    );
   };
   const highest = HIGHEST_REQUEST_LIMITS;
   if (((await etcd.maxRequestBytes()) ?? 0) > maxRequestBytes) {
@@ -41,6 +46,7 @@ export async function warnIfEtcdAllowsMore(
     const limit = `${maxTxnOps} operations in a transaction`;
     report(limit, '--max-txn-ops', maxTxnOps === highest.maxTxnOps);
   }
+  return warnings;
 }
 
 export async function warnIfEtcdAllowsLess(
@@ -62,7 +68,7 @@ export async function warnIfEtcdAllowsLess(
  */
 export async function checkSizes(
   { name, maxRequestBytes }: { readonly name: string; readonly maxRequestBytes: number },
-  { page, rest }: { readonly page: Page; readonly rest: AsyncIterable<Page> },
+  { page, rest }: { readonly page: Keys; readonly rest: AsyncIterable<Keys> },
 ): Promise<void> {
   let largest = largestOf(page.keys.map(checkKeyLength));
   if (largest === undefined || putSizeOf(largest) <= maxRequestBytes) return;

@@ -4,7 +4,6 @@
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import {
   KEYSPACE_LOAD_ITEMS_MAX,
-  type KeyspaceLease,
   type KeyspaceSettings,
   type KeyspaceStatus,
   QUOTA_BYTES_MAX,
@@ -19,12 +18,11 @@ import { generateBytes, type Random } from '../../../lib/kernel/random.ts';
 import { INDEX_ENTRY_BYTES, indexBytesMax } from '../../../node/features/etcd/etcd-limits.ts';
 import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
-import { checkSizes, warnIfEtcdAllowsMore } from './compare-limits.ts';
-import { type CopyResult, hasChanged, sizeOf, Tally } from './copy.ts';
-import { type EtcdClient, hasCode } from './etcd-client.ts';
-import { SnapshotFile } from './snapshot-file.ts';
+import { checkSizes } from './compare-limits.ts';
+import { type CopyResult, type ImportSource, type SourceSummary, sizeOf, Tally } from './copy.ts';
+import { hasCode } from './etcd-client.ts';
 
-export interface Copy<Etcd = EtcdClient | SnapshotFile> {
+export interface Copy<Etcd = ImportSource> {
   readonly name: string;
   readonly keyspaces: Keyspaces;
   readonly etcd: Etcd;
@@ -41,7 +39,7 @@ interface Load extends Copy {
   readonly revision: number;
   readonly quotaBytes: number;
   readonly maxRequestBytes: number;
-  readonly total: number;
+  readonly summary: SourceSummary;
 }
 
 const BATCH = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: 1024 * 1024 };
@@ -64,15 +62,12 @@ export async function copyFromEtcd(
   const created = await service.create({ name, ...earlier, ...settings, from }, limit());
   const [{ quotaBytes }, limits] = [created, requestLimitsOf(created)];
   copy.onProgress({ done: 0 });
-  const isFile = etcd instanceof SnapshotFile;
-  if (isFile) etcd.warnings.forEach(copy.warn);
-  else await warnIfEtcdAllowsMore({ ...copy, etcd }, limits);
-  const load = { ...copy, ...limits, source, revision, quotaBytes, total: summary.keys };
+  for (const text of await etcd.warnings({ name, ...limits })) copy.warn(text);
+  const load = { ...copy, ...limits, source, revision, quotaBytes, summary };
   const tally = await loadAll(load).catch((error: unknown) => {
     throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
   });
-  if (isFile ? etcd.hasChanged : await hasChanged(etcd, { revision, tally }))
-    throw sourceChanged(copy, revision);
+  if (await etcd.hasChanged({ revision, tally })) throw sourceChanged(copy, revision);
   const { keys, sizeBytes, leases } = await service.status(name, limit());
   // A recovery of the cluster can lose loads.
   if (keys !== tally.keys) {
@@ -131,45 +126,43 @@ function startAbove(revision: number, now: number): number {
 }
 
 async function loadAll(load: Load): Promise<Tally> {
-  const { name, source, etcd, keyspaces } = load;
-  const known = new Set([0n]);
-  const loadLeases = async (all: readonly KeyspaceLease[]): Promise<void> => {
-    for (const { id } of all) known.add(id);
-    for (let at = 0; at < all.length; at += KEYSPACE_LOAD_ITEMS_MAX) {
-      const leases = all.slice(at, at + KEYSPACE_LOAD_ITEMS_MAX);
-      await keyspaces.service.load({ name, source, leases, keys: [] }, keyspaces.limit());
-    }
-  };
-  await loadLeases(await etcd.leases());
+  const { name, source, etcd, summary } = load;
+  const { service, limit } = load.keyspaces;
   const tally = new Tally();
-  const pages = etcd.pages(load.revision);
+  let leases = 0;
+  const pages = etcd.content(load.revision);
   for await (const page of pages) {
     await checkSizes(load, { page, rest: pages });
-    // etcd's list of leases is not linearizable, so only a second call shows that one has ended.
-    const unknown = new Set(page.keys.map(({ lease }) => lease).filter((id) => !known.has(id)));
-    await loadLeases(await etcd.findLeases([...unknown]));
-    const alive = page.keys.filter(({ lease }) => known.has(lease));
-    tally.add(alive);
-    checkQuota(load, { tally, leases: known.size });
-    for (const keys of batchesOf(alive, BATCH, sizeOf))
-      await keyspaces.service.load({ name, source, leases: [], keys }, keyspaces.limit());
-    load.onProgress({ done: tally.keys, total: load.total });
+    tally.add(page.keys);
+    leases += page.leases.length;
+    checkQuota(load, { ...(summary.size ? { ...summary, ...summary.size } : tally), leases });
+    for (const some of batchesOf(page.leases, BATCH, () => 0))
+      await service.load({ name, source, leases: some, keys: [] }, limit());
+    for (const keys of batchesOf(page.keys, BATCH, sizeOf))
+      await service.load({ name, source, leases: [], keys }, limit());
+    load.onProgress({ done: tally.keys, total: summary.keys });
   }
   return tally;
 }
 
 /** A load is exempt from the quota, but the keyspace would then reject every write. */
 function checkQuota(
-  { name, quotaBytes, total }: Load,
-  { tally, leases }: { readonly tally: Tally; readonly leases: number },
+  { name, quotaBytes, summary }: Load,
+  known: Readonly<Record<'keys' | 'leases' | 'keyBytes' | 'sizeBytes', number>>,
 ): void {
-  const indexBytes = tally.keyBytes + (tally.keys + leases) * INDEX_ENTRY_BYTES;
-  const isTooLarge = tally.sizeBytes > quotaBytes;
-  if (!isTooLarge && indexBytes <= indexBytesMax(quotaBytes)) return;
-  const need = isTooLarge ? formatSize(tally.sizeBytes) : `an index of ${formatSize(indexBytes)}`;
+  const { keys, leases, keyBytes, sizeBytes } = known;
+  const indexBytes = keyBytes + (keys + leases) * INDEX_ENTRY_BYTES;
+  const needs = [
+    ...(sizeBytes > quotaBytes ? [formatSize(sizeBytes)] : []),
+    ...(indexBytes > indexBytesMax(quotaBytes)
+      ? [`an index of ${formatSize(indexBytes)}, which may take an eighth of the quota`]
+      : []),
+  ];
+  if (needs.length === 0) return;
+  const share = keys < summary.keys ? `${keys} of ${summary.keys} keys already` : 'the keys';
   const remedy =
     quotaBytes < QUOTA_BYTES_MAX ? 'run the copy again with a larger --quota' : 'none is larger';
-  const text = `The quota of ${formatSize(quotaBytes)} is too small, because ${tally.keys} of ${total} keys already need ${need}: ${remedy}. Keyspace ${name} stays closed`;
+  const text = `The quota of ${formatSize(quotaBytes)} is too small, because ${share} need ${needs.join(', and ')}: ${remedy}. Keyspace ${name} stays closed`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }
 

@@ -10,10 +10,10 @@ import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { tooLargeForEtcd, warnIfEtcdAllowsLess } from './compare-limits.ts';
 import {
   type CopyResult,
-  type CopySource,
   differs,
   hasChanged,
   type Page,
+  type Server,
   sizeOf,
   Tally,
 } from './copy.ts';
@@ -52,7 +52,7 @@ export async function copyToEtcd(copy: Copy<EtcdClient>): Promise<CopyResult> {
 
 /** The source's pages, with the keys that the etcd lacked at the start. Throws if it had others. */
 async function* compare(
-  source: CopySource,
+  source: Server,
   etcd: EtcdClient,
   errorOf: (foreign: KeyspaceKey) => MatrixError,
 ): AsyncGenerator<Page & { readonly missing: readonly KeyspaceKey[] }> {
@@ -78,7 +78,7 @@ async function* keysOf(etcd: EtcdClient): AsyncGenerator<KeyspaceKey, undefined>
   for await (const { keys } of etcd.pages()) yield* keys;
 }
 
-function sourceOf({ name, keyspaces: { service, limit } }: Copy): CopySource {
+function sourceOf({ name, keyspaces: { service, limit } }: Copy<EtcdClient>): Server {
   return {
     leases: () => service.leases(name, limit()),
     async findLeases(ids) {
@@ -97,7 +97,7 @@ function sourceOf({ name, keyspaces: { service, limit } }: Copy): CopySource {
   };
 }
 
-async function grantAll(source: CopySource, etcd: EtcdClient): Promise<number> {
+async function grantAll(source: Server, etcd: EtcdClient): Promise<number> {
   const leases = await source.leases();
   await etcd.grant(leases);
   return leases.length;
@@ -122,7 +122,7 @@ function notEmpty(etcd: EtcdClient, { key }: KeyspaceKey): MatrixError {
   return new MatrixError('PRECONDITION_FAILED', text);
 }
 
-function incomplete({ name, etcd }: Copy): MatrixError {
+function incomplete({ name, etcd }: Copy<EtcdClient>): MatrixError {
   const text = `${etcd.description} differs from keyspace ${name}, because a client has written to one of them, or a lease has ended only in the etcd: stop all clients, and copy again`;
   return new MatrixError('PRECONDITION_FAILED', text);
 }

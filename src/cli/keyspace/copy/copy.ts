@@ -1,8 +1,12 @@
 // What both directions of a copy share: its source, its totals, and the check that it is current.
 
 import { createHash } from 'node:crypto';
-import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
-import { putBytesOf } from '../../../lib/api/keyspace/request-limits.ts';
+import type {
+  KeyspaceContent,
+  KeyspaceKey,
+  KeyspaceLease,
+} from '../../../lib/api/keyspace/keyspace-service.ts';
+import { putBytesOf, type RequestLimits } from '../../../lib/api/keyspace/request-limits.ts';
 
 export interface Page {
   readonly revision: number;
@@ -14,14 +18,34 @@ export interface SourceSummary {
   readonly origin: string;
   readonly revision: number;
   readonly keys: number;
+  /** The size of the keys and values, and of the keys alone. Only a file knows them in advance. */
+  readonly size?: Pick<Tally, 'sizeBytes' | 'keyBytes'>;
 }
 
-export interface CopySource {
-  /** All keys of the newest revision. A server sends at least one page. */
+/** What a copy has read. */
+export interface Copied {
+  readonly revision: number;
+  readonly tally: Tally;
+}
+
+/** An etcd or a keyspace. */
+export interface Server {
+  /** All keys of the newest revision, in at least one page. */
   pages(): AsyncIterable<Page>;
   leases(): Promise<readonly KeyspaceLease[]>;
   /** Leaves out the leases that have ended. */
   findLeases(ids: readonly bigint[]): Promise<readonly KeyspaceLease[]>;
+}
+
+/** An etcd or its file. */
+export interface ImportSource {
+  readonly description: string;
+  summary(): Promise<SourceSummary>;
+  /** What the keyspace with these limits may lack for the source's clients. */
+  warnings(keyspace: RequestLimits & { readonly name: string }): Promise<readonly string[]>;
+  /** Leaves out the keys whose lease has ended. A lease comes before or with its first key. */
+  content(revision: number): AsyncGenerator<KeyspaceContent>;
+  hasChanged(copied: Copied): Promise<boolean>;
 }
 
 export interface CopyResult {
@@ -70,10 +94,7 @@ export function putSizeOf({ key, value }: KeyspaceKey): number {
  * Whether the source differs from what was read at the revision. It reads all keys again, because
  * another etcd behind the same address can have the same cluster id and revision.
  */
-export async function hasChanged(
-  source: CopySource,
-  { revision, tally }: { readonly revision: number; readonly tally: Tally },
-): Promise<boolean> {
+export async function hasChanged(source: Server, { revision, tally }: Copied): Promise<boolean> {
   const current = await Tally.of(source.pages());
   return current.modRevision > revision || (await differs(current, { tally, source }));
 }
@@ -84,7 +105,7 @@ export async function hasChanged(
  */
 export async function differs(
   current: Tally,
-  { tally, source }: { readonly tally: Tally; readonly source: CopySource },
+  { tally, source }: { readonly tally: Tally; readonly source: Server },
 ): Promise<boolean> {
   for (const [id, hash] of current.hashes) if (tally.hashes.get(id) !== hash) return true;
   const missing = [...tally.hashes.keys()].filter((id) => !current.hashes.has(id));

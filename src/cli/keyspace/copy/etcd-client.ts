@@ -9,7 +9,7 @@ import { Auth, KV, Lease } from '../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel, type UnaryMethod } from '../../../lib/wire/grpc/unary-channel.ts';
 import { CliError } from '../../exit-codes.ts';
 import { RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
-import type { CopySource, Page, SourceSummary } from './copy.ts';
+import type { Page, Server, SourceSummary } from './copy.ts';
 import type { EtcdTarget } from './etcd-target.ts';
 
 export type EtcdChannel = Pick<UnaryChannel, 'call' | 'close'>;
@@ -18,7 +18,7 @@ const LEASE_CALLS_AT_ONCE = 64;
 /** etcd lets gRPC receive this much more than `--max-request-bytes`. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
-export class EtcdClient implements CopySource, Disposable {
+export class EtcdClient implements Server, Disposable {
   readonly #target: EtcdTarget;
   readonly #timeoutMs: number;
   readonly #channel: EtcdChannel;

@@ -7,6 +7,7 @@ import type { CopyResult } from './copy.ts';
 import { type Copy, copyFromEtcd } from './copy-from-etcd.ts';
 import { copyToEtcd } from './copy-to-etcd.ts';
 import { EtcdClient } from './etcd-client.ts';
+import { etcdSource } from './etcd-source.ts';
 import { type EtcdOptions, etcdTargetOf } from './etcd-target.ts';
 import { SnapshotFile } from './snapshot-file.ts';
 
@@ -28,8 +29,12 @@ export async function copyFrom(
       '--from needs a file that exists, or one address with a port, such as http://127.0.0.1:2379';
     throw new CliError('usage', text);
   }
-  using etcd = isFile ? new SnapshotFile(location) : await connect(request);
-  return await copyFromEtcd({ ...request, etcd }, settings);
+  if (isFile) {
+    using file = new SnapshotFile(location);
+    return await copyFromEtcd({ ...request, etcd: file }, settings);
+  }
+  using etcd = await connect(request);
+  return await copyFromEtcd({ ...request, etcd: etcdSource(etcd) }, settings);
 }
 
 export async function copyTo(request: CopyRequest): Promise<CopyResult> {

@@ -2,28 +2,30 @@
 
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
-import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
+import type { KeyspaceContent, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { truncated } from '../../../lib/etcd-snapshot/bbolt-reader.ts';
 import { SnapshotReader } from '../../../lib/etcd-snapshot/snapshot-reader.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
 import { counted } from '../../../lib/kernel/quantity.ts';
+import { collectBuffersEarly } from '../../../node/core/storage/buffer-garbage.ts';
 import { CliError } from '../../exit-codes.ts';
-import { type CopySource, type Page, type SourceSummary, sizeOf } from './copy.ts';
+import { type ImportSource, type SourceSummary, sizeOf } from './copy.ts';
 
 const PAGE = { itemsMax: 1000, bytesMax: 1024 * 1024 };
 const NOT_A_FILE =
   "it is not a regular file: name a snapshot on disk, or a member's member/snap/db";
 const IN_USE = 'it is being written: stop its etcd, or use `etcdctl snapshot save`';
 
-export class SnapshotFile implements CopySource, Disposable {
-  /** What a copy of the file may lack. */
-  readonly warnings: string[] = [];
+export class SnapshotFile implements ImportSource, Disposable {
+  readonly #warnings: string[] = [];
   readonly #path: string;
   readonly #descriptor: number;
   readonly #stats: Stats;
   readonly #reader: SnapshotReader;
   readonly #leaseIds: ReadonlySet<bigint>;
+  readonly #size = { sizeBytes: 0, keyBytes: 0 };
+  readonly #collectGarbage = collectBuffersEarly();
   #keys = 0;
 
   /** Reads the whole file once, so that a copy of a corrupt one creates nothing. */
@@ -52,69 +54,70 @@ export class SnapshotFile implements CopySource, Disposable {
     return `The file ${this.#path}`;
   }
 
-  /** True for the file of a member that still runs. */
-  get hasChanged(): boolean {
-    const { size, mtimeMs } = fstatSync(this.#descriptor);
-    return size !== this.#stats.size || mtimeMs !== this.#stats.mtimeMs;
-  }
-
   summary(): Promise<SourceSummary> {
     const { hash, revision } = this.#reader;
-    return Promise.resolve({
-      origin: `etcd file ${hash.slice(0, 16)}`,
-      revision,
-      keys: this.#keys,
-    });
+    const origin = `etcd file ${hash.slice(0, 16)}`;
+    return Promise.resolve({ origin, revision, keys: this.#keys, size: this.#size });
   }
 
-  async *pages(): AsyncGenerator<Page> {
+  warnings(): Promise<readonly string[]> {
+    return Promise.resolve(this.#warnings);
+  }
+
+  async *content(): AsyncGenerator<KeyspaceContent> {
+    yield { leases: this.#reader.leases, keys: [] };
     try {
-      for (const keys of batchesOf(this.#readKeys(), PAGE, sizeOf))
-        yield { revision: this.#reader.revision, keys };
+      for (const keys of batchesOf(this.#readKeys(), PAGE, sizeOf)) yield { leases: [], keys };
     } catch (error) {
       throw this.#explain(error);
     }
   }
 
-  leases(): Promise<readonly KeyspaceLease[]> {
-    return Promise.resolve(this.#reader.leases);
-  }
-
-  findLeases(ids: readonly bigint[]): Promise<readonly KeyspaceLease[]> {
-    const wanted = new Set(ids);
-    const found = ids.length === 0 ? [] : this.#reader.leases.filter(({ id }) => wanted.has(id));
-    return Promise.resolve(found);
+  hasChanged(): Promise<boolean> {
+    return Promise.resolve(this.#isInUse());
   }
 
   [Symbol.dispose](): void {
     closeSync(this.#descriptor);
   }
 
+  /** True for the file of a member that still runs. */
+  #isInUse(): boolean {
+    const { size, mtimeMs } = fstatSync(this.#descriptor);
+    return size !== this.#stats.size || mtimeMs !== this.#stats.mtimeMs;
+  }
+
   #inspect(): void {
     let orphans = 0;
-    for (const { lease } of this.#reader.keys()) {
+    for (const { key, value, lease } of this.#reader.keys()) {
       this.#keys += 1;
+      this.#size.keyBytes += key.length;
+      this.#size.sizeBytes += key.length + value.length;
       if (!this.#leaseIds.has(lease)) orphans += 1;
     }
-    if (this.hasChanged) throw new DecodeError(IN_USE);
+    if (this.#isInUse()) throw new DecodeError(IN_USE);
     if (!this.#reader.isVerified) {
       const text = `${this.description} has no hash, so corrupt values go unnoticed. If its member was not stopped gracefully, it may lack the last writes`;
-      this.warnings.push(text);
+      this.#warnings.push(text);
     }
     if (orphans > 0) {
       const text = `${this.description} lacks the lease of ${counted(orphans, 'key')}. Such a key never expires, as in etcd`;
-      this.warnings.push(text);
+      this.#warnings.push(text);
     }
     if (this.#reader.isAuthEnabled)
-      this.warnings.push(`${this.description} has users and roles, which a copy leaves out`);
+      this.#warnings.push(`${this.description} has users and roles, which a copy leaves out`);
   }
 
   *#readKeys(): Generator<KeyspaceKey> {
-    for (const one of this.#reader.keys())
-      yield this.#leaseIds.has(one.lease) ? one : { ...one, lease: 0n };
+    for (const one of this.#reader.keys()) {
+      // The copies let the page go, which may also hold large values that were overwritten.
+      const [key, value] = [Buffer.from(one.key), Buffer.from(one.value)];
+      yield { ...one, key, value, lease: this.#leaseIds.has(one.lease) ? one.lease : 0n };
+    }
   }
 
   #read(offset: number, length: number): Buffer {
+    this.#collectGarbage(length);
     const bytes = Buffer.allocUnsafe(length);
     for (let done = 0; done < length; ) {
       const count = readSync(this.#descriptor, bytes, done, length - done, offset + done);
@@ -126,7 +129,7 @@ export class SnapshotFile implements CopySource, Disposable {
 
   #explain(error: unknown): CliError {
     if (!(error instanceof DecodeError)) return unreadable(this.#path, error);
-    const reason = this.hasChanged ? IN_USE : error.message;
+    const reason = this.#isInUse() ? IN_USE : error.message;
     return new CliError('usage', `Cannot copy ${this.#path}, because ${reason}`);
   }
 }
