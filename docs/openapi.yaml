@@ -1678,6 +1678,58 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/head:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: readKeyspaceHead
+      x-permission: authenticated
+      summary: Reads the newest revision of an open keyspace
+      description: The read is linearizable. Needs `monitor`, or the permission for this keyspace.
+      responses:
+        '200':
+          description: The revision.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [clusterId, historyId, revision, at]
+                properties:
+                  clusterId: { type: string }
+                  instanceId: { type: string, description: Differs between clusters with the same id. }
+                  historyId: { type: string, description: 'Changes when the keyspace is created again, or its cluster recovered.' }
+                  revision: { type: integer }
+                  at: { type: integer, description: "The node's time after the read, in milliseconds since 1970." }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/changes:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - { name: revision, in: query, required: true, description: The first revision., schema: { type: integer, minimum: 1 } }
+      - { name: skip, in: query, description: The number of its changes on earlier pages., schema: { type: integer, minimum: 0 } }
+      - { name: last, in: query, required: true, description: The last revision., schema: { type: integer, minimum: 1 } }
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: readKeyspaceChanges
+      x-permission: authenticated
+      summary: Reads one page of changes, of about 1 MiB
+      description: Responds with 410 if the first change is compacted. Needs `admin`, or the permission for this keyspace.
+      responses:
+        '200':
+          description: |
+            `revision` and `skip` of the next page, the leases of the changes that have not ended, and the changes in their order. They
+            are encoded like leases and keys, and a deletion has version 0.
+          content:
+            application/octet-stream: {}
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/keyspaces/{name}/load:
     parameters:
       - $ref: '#/components/parameters/keyspaceName'

@@ -292,6 +292,8 @@ const CALLS: readonly Call[] = [
   aboutA('POST', `${KEYSPACE}/configure`, '{"retentionMs":0}'),
   aboutA('GET', `${KEYSPACE}/keys`),
   aboutA('GET', `${KEYSPACE}/leases`),
+  aboutA('GET', `${KEYSPACE}/head`),
+  { ...aboutA('GET', `${KEYSPACE}/changes`), url: '/v1/keyspaces/a/changes?revision=1&last=1' },
   {
     ...aboutA('POST', `${KEYSPACE}/load`, '\0'.repeat(8)),
     url: '/v1/keyspaces/a/load?source=s',

@@ -191,6 +191,8 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'POST /v1/keyspaces/{name}/load': ['admin', '\0'.repeat(8)],
   'POST /v1/keyspaces/{name}/discard': ['admin', '?source=s'],
   'POST /v1/keyspaces/{name}/open': ['admin', '?source=s'],
+  'GET /v1/keyspaces/{name}/head': ['monitor'],
+  'GET /v1/keyspaces/{name}/changes': ['admin', '?revision=1&last=1'],
   'GET /v1/auth/whoami': ['credentials'],
   'GET /livez': ['nothing'],
   'GET /readyz': ['nothing'],

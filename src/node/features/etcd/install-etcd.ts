@@ -1,6 +1,7 @@
 // Adds the etcd API to a node: keyspaces on the store, their operations on the router, and the
 // methods that the servers offer (ADR 0060).
 
+import type { ChangeService } from '../../../lib/api/keyspace/change-service.ts';
 import { DEFAULT_KEYSPACE } from '../../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
 import type { WaitLimit } from '../../../lib/kernel/budget.ts';
@@ -17,6 +18,7 @@ import { requiringLeader } from './api/require-leader.ts';
 import { EtcdPorts, type EtcdPortsOptions } from './client/etcd-ports.ts';
 import { KeyReads } from './client/key-reads.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
+import { KeyspaceChanges, type KeyspaceChangesOptions } from './client/keyspace-changes.ts';
 import { KeyspaceRouter } from './client/keyspace-router.ts';
 import { LeaderMonitor } from './client/leader-monitor.ts';
 import type { RevisionFloorOptions } from './client/revision-floor.ts';
@@ -32,7 +34,11 @@ import { countRequests } from './usage/count-requests.ts';
 import { UsageMeter } from './usage/usage-meter.ts';
 import { Feeds } from './watch/feeds.ts';
 
-export interface EtcdOptions extends VersionGateOptions, RevisionFloorOptions, EtcdPortsOptions {
+export interface EtcdOptions
+  extends VersionGateOptions,
+    RevisionFloorOptions,
+    EtcdPortsOptions,
+    KeyspaceChangesOptions {
   /** Real randomness, for ids. */
   readonly random: Random;
   readonly store: Store;
@@ -45,6 +51,7 @@ export interface EtcdOptions extends VersionGateOptions, RevisionFloorOptions, E
 export interface InstalledEtcd {
   readonly methods: readonly EtcdMethod[];
   readonly keyspaces: KeyspaceService;
+  readonly changes: ChangeService;
   readonly leaders: LeaderMonitor;
   readonly ports: EtcdPorts;
   skipLostRevisions(limit: WaitLimit): Promise<void>;
@@ -92,6 +99,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   return {
     methods: requiringLeader(methods, parts).map((one) => countRequests(one, usage)),
     keyspaces,
+    changes: new KeyspaceChanges(router, options),
     leaders,
     ports,
     skipLostRevisions: (limit) => keyspaces.skipLostRevisions(limit),

@@ -7,7 +7,7 @@ import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
-import { EMPTY_KEYSPACES } from '../testing/empty-keyspaces.ts';
+import { EMPTY_KEYSPACES, NO_CHANGES } from '../testing/empty-keyspaces.ts';
 import { EMPTY_RESTORE } from '../testing/empty-restore.ts';
 import { MemoryPolicy } from '../testing/memory-policy.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
@@ -303,6 +303,7 @@ test('a port that is in use is reported in one clear sentence', async () => {
     port: server.port,
     restore: EMPTY_RESTORE,
     keyspaces: EMPTY_KEYSPACES,
+    keyspaceChanges: NO_CHANGES,
     access: openAccess(),
     kv,
     admin,

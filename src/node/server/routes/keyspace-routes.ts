@@ -187,7 +187,7 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
 }
 
 /** Throws unless the caller has this permission, or the one for the keyspace. */
-function authorizeRead(request: RouteRequest, permission: 'monitor' | 'admin'): ReadLimit {
+export function authorizeRead(request: RouteRequest, permission: 'monitor' | 'admin'): ReadLimit {
   const { context } = request;
   const credential = must(context.credential, 'A request over HTTP must have a credential');
   if (credential.allows(permission)) return context;
@@ -196,7 +196,7 @@ function authorizeRead(request: RouteRequest, permission: 'monitor' | 'admin'): 
 }
 
 /** Calls `read` again once there is memory for a body that did not fit (ADR 0037). */
-async function binaryResponse(
+export async function binaryResponse(
   { context }: RouteRequest,
   read: () => Promise<Uint8Array>,
 ): Promise<RouteResponse> {
@@ -210,7 +210,7 @@ async function binaryResponse(
   return rawResponse(body, { 'content-type': 'application/octet-stream' });
 }
 
-function nameOf({ params }: RouteRequest): string {
+export function nameOf({ params }: RouteRequest): string {
   return params['name'] ?? '';
 }
 

@@ -1,6 +1,7 @@
 // The route table: all routes of the HTTP API in one list.
 
 import { readFile } from 'node:fs/promises';
+import type { ChangeService } from '../../../lib/api/keyspace/change-service.ts';
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
 import type { PolicyService } from '../../../lib/auth/policy-service.ts';
 import type { RestoreService } from '../../../lib/backup/api/restore-service.ts';
@@ -14,6 +15,7 @@ import type { ServerLimits } from '../limits.ts';
 import { activityRoutes } from './activity-routes.ts';
 import { adminRoutes } from './admin-routes.ts';
 import { batchRoutes } from './batch-routes.ts';
+import { changeRoutes } from './change-routes.ts';
 import { compatRoutes } from './compat-routes.ts';
 import { consoleRoutes, isBrowserNavigation, redirectToConsole } from './console-routes.ts';
 import { type HealthOptions, healthRoutes } from './health-routes.ts';
@@ -42,6 +44,7 @@ export interface RouteOptions extends GivenNames, HealthOptions {
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
   readonly keyspaces: KeyspaceService;
+  readonly keyspaceChanges: ChangeService;
   readonly limits: ServerLimits;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -69,6 +72,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...policyRoutes(options.policyAdmin),
     ...restoreRoutes(options.restore),
     ...keyspaceRoutes(options.keyspaces),
+    ...changeRoutes(options.keyspaceChanges),
     ...healthRoutes(options),
     ...consoleRoutes(options.consoleDirectory),
   ];

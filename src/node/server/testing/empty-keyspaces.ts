@@ -1,5 +1,6 @@
 // A keyspace service that lists none and accepts every call, for tests of the HTTP layer.
 
+import { type ChangeService, positionAfter } from '../../../lib/api/keyspace/change-service.ts';
 import {
   DEFAULT_KEYSPACE_SETTINGS,
   type KeyspaceService,
@@ -20,6 +21,11 @@ export const EMPTY_KEYSPACES: KeyspaceService = {
   load: accept,
   discard: accept,
   open: accept,
+};
+
+export const NO_CHANGES: ChangeService = {
+  head: async () => ({ clusterId: 'test', historyId: '0'.repeat(16), revision: 1, at: 0 }),
+  read: async ({ lastRevision }) => ({ keys: [], leases: [], next: positionAfter(lastRevision) }),
 };
 
 function emptyKeyspace(name: string): KeyspaceStatus {

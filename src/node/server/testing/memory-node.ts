@@ -24,7 +24,7 @@ import { addKvService } from '../grpc/public-services.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
-import { EMPTY_KEYSPACES } from './empty-keyspaces.ts';
+import { EMPTY_KEYSPACES, NO_CHANGES } from './empty-keyspaces.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
 import { MemoryPolicy } from './memory-policy.ts';
 import { MemoryAdmin, MemoryKv } from './memory-services.ts';
@@ -125,6 +125,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
     restore: EMPTY_RESTORE,
     keyspaces: changes.keyspaces ?? EMPTY_KEYSPACES,
+    keyspaceChanges: NO_CHANGES,
     snapshots: changes.snapshots ?? new MemorySnapshots(),
     detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),

@@ -62,7 +62,7 @@ import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import type { Route } from '../routes/route.ts';
 import { allRoutes } from '../routes/route-table.ts';
 import { CLUSTER, EVENTS, SHARD, STORE } from './cluster-views.ts';
-import { EMPTY_KEYSPACES } from './empty-keyspaces.ts';
+import { EMPTY_KEYSPACES, NO_CHANGES } from './empty-keyspaces.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
 import { MemoryHistory } from './memory-history.ts';
 import { MemoryPolicy } from './memory-policy.ts';
@@ -497,6 +497,7 @@ export async function startTestServer(
     admin,
     restore: EMPTY_RESTORE,
     keyspaces: EMPTY_KEYSPACES,
+    keyspaceChanges: NO_CHANGES,
     snapshots: new MemorySnapshots(),
     access: openAccess(),
     policyAdmin: new MemoryPolicy(clock),
@@ -517,6 +518,7 @@ export function routesOfServer(): readonly Route[] {
     kv: new MemoryKv(new SystemClock()),
     restore: EMPTY_RESTORE,
     keyspaces: EMPTY_KEYSPACES,
+    keyspaceChanges: NO_CHANGES,
     snapshots: new MemorySnapshots(),
     admin: new MemoryAdmin(),
     policyAdmin: new MemoryPolicy(),

@@ -1,0 +1,70 @@
+// Reads the changes of a keyspace in order, for backups. Failures are MatrixErrors.
+
+import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
+import { numberIn, stringIn } from '../../kernel/json-reader.ts';
+import { type JsonOf, optional } from '../../kernel/json-shape.ts';
+import { decodeKeyspaceContent, encodeKeyspaceContent } from './keyspace-codec.ts';
+import type { KeyspaceContent, ReadLimit } from './keyspace-service.ts';
+
+export const KEYSPACE_HEAD = {
+  clusterId: stringIn,
+  /** Differs between clusters with the same id. */
+  instanceId: optional(stringIn),
+  /** 16 hex digits that change when the keyspace is created again, or its cluster recovered. */
+  historyId: stringIn,
+  revision: numberIn,
+  /** The node's time after it has read the revision, so no change up to it is newer. */
+  at: numberIn,
+};
+
+export type KeyspaceHead = JsonOf<typeof KEYSPACE_HEAD>;
+
+/** The point just before this change. Sub-revisions number the changes of a revision from 0. */
+export interface ChangePosition {
+  readonly revision: number;
+  readonly subRevision: number;
+}
+
+export interface ChangeQuery {
+  readonly name: string;
+  readonly from: ChangePosition;
+  readonly lastRevision: number;
+}
+
+/**
+ * `keys` are the changes in their order, and a deletion has version 0. `leases` are those that
+ * they name and that have not ended.
+ */
+export interface ChangePage extends KeyspaceContent {
+  readonly next: ChangePosition;
+}
+
+/** Both calls fail with NOT_FOUND or PRECONDITION_FAILED unless the keyspace is open. */
+export interface ChangeService {
+  /** Linearizable. */
+  head(name: string, limit: ReadLimit): Promise<KeyspaceHead>;
+  /** Fails with HISTORY_GONE if the first change is compacted. */
+  read(query: ChangeQuery, limit: ReadLimit): Promise<ChangePage>;
+}
+
+/** The position at which exactly the changes up to this revision are visible. */
+export function positionAfter(revision: number): ChangePosition {
+  return { revision: revision + 1, subRevision: 0 };
+}
+
+export function comparePositions(a: ChangePosition, b: ChangePosition): number {
+  return a.revision - b.revision || a.subRevision - b.subRevision;
+}
+
+export function encodeChangePage({ next, ...content }: ChangePage): Uint8Array {
+  const bytes = encodeKeyspaceContent(content);
+  const writer = new ByteWriter(16 + bytes.length);
+  return writer.u64(next.revision).u64(next.subRevision).raw(bytes).finish();
+}
+
+/** The keys and values are views of `bytes`. Throws DecodeError. */
+export function decodeChangePage(bytes: Uint8Array): ChangePage {
+  const reader = new ByteReader(bytes);
+  const next = { revision: reader.u64(), subRevision: reader.u64() };
+  return { next, ...decodeKeyspaceContent(reader.rest()) };
+}

@@ -1,0 +1,104 @@
+// Serves the history of a keyspace to its backups (ADR 0074).
+
+import { batchesOf } from '../../../../lib/api/keyspace/batches.ts';
+import type {
+  ChangePage,
+  ChangeQuery,
+  ChangeService,
+  KeyspaceHead,
+} from '../../../../lib/api/keyspace/change-service.ts';
+import { checkKeyspaceName } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import type { KeyspaceLease, ReadLimit } from '../../../../lib/api/keyspace/keyspace-service.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
+import { EMPTY } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
+import { EtcdError, etcdError, type Failure } from '../etcd-error.ts';
+import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
+
+export interface KeyspaceChangesOptions {
+  readonly clock: Clock;
+  readonly clusterId: string;
+  readonly prophet: Pick<ProphetService, 'stores'>;
+}
+
+const ZERO = Uint8Array.of(0);
+/** All keys, without their previous values. */
+const EVERY_CHANGE = { ...WatchCreateRequest.decode(EMPTY), key: ZERO, rangeEnd: ZERO };
+const LEASE_LOOKUPS = { itemsMax: 32, bytesMax: 0 };
+const CODES: Partial<Record<Failure, 'NOT_FOUND' | 'HISTORY_GONE'>> = {
+  keyspaceNotFound: 'NOT_FOUND',
+  compacted: 'HISTORY_GONE',
+};
+
+export class KeyspaceChanges implements ChangeService {
+  readonly #options: KeyspaceChangesOptions;
+  readonly #router: KeyspaceRouter;
+  /** It never changes, so a continuous backup outlasts an outage of Prophet. */
+  #instanceId: string | undefined;
+
+  constructor(router: KeyspaceRouter, options: KeyspaceChangesOptions) {
+    this.#router = router;
+    this.#options = options;
+  }
+
+  async head(name: string, limit: ReadLimit): Promise<KeyspaceHead> {
+    const { clock, clusterId, prophet } = this.#options;
+    const context = contextOf(name, limit);
+    this.#instanceId ||= (await prophet.stores({}, limit.deadline)).instanceId;
+    const { header } = await this.#router.status(context).catch(translate);
+    return {
+      clusterId,
+      ...(this.#instanceId && { instanceId: this.#instanceId }),
+      historyId: header.clusterId.toString(16).padStart(16, '0'),
+      revision: header.revision,
+      at: Math.ceil(clock.wallNow()),
+    };
+  }
+
+  async read(query: ChangeQuery, limit: ReadLimit): Promise<ChangePage> {
+    const { name, from, lastRevision } = query;
+    if (from.revision < 1 || lastRevision < from.revision)
+      throw invalid('The revisions must be at least 1, and in order');
+    return await this.#read(query, contextOf(name, limit)).catch(translate);
+  }
+
+  async #read({ from, lastRevision }: ChangeQuery, context: KeyspaceContext): Promise<ChangePage> {
+    const router = this.#router;
+    const value = { from, lastRevision, watch: EVERY_CHANGE, reader: 0 };
+    // The router does not queue reads of the history.
+    const { header, value: page } = await router.enqueue(context, () =>
+      router.read({ case: 'history', value }, 'history', context),
+    );
+    if (page.compacted > 0) throw etcdError('compacted');
+    if (header.revision < lastRevision) throw etcdError('futureRevision');
+    const keys = page.events.map(({ kv }) => must(kv, 'An event must have a key'));
+    const ids = new Set(keys.map(({ lease }) => lease).filter((id) => id !== 0n));
+    const leases: KeyspaceLease[] = [];
+    for (const batch of batchesOf(ids, LEASE_LOOKUPS, () => 0)) {
+      const found = await Promise.all(batch.map((id) => this.#lease(id, context)));
+      leases.push(...found.filter(({ ttlSeconds }) => ttlSeconds > 0));
+    }
+    return { keys, leases, next: must(page.next, 'A page of the history must have an end') };
+  }
+
+  /** The history has no grants. The TTL is 0 if the lease has ended. */
+  async #lease(id: bigint, context: KeyspaceContext): Promise<KeyspaceLease> {
+    const call = { case: 'lease', value: { ID: id, keys: false } } as const;
+    const { value } = await this.#router.read(call, 'lease', context);
+    return { id, ttlSeconds: value.grantedTTL };
+  }
+}
+
+function contextOf(name: string, { deadline, signal, isTenant }: ReadLimit): KeyspaceContext {
+  const keyspace = checkKeyspaceName(name);
+  return { keyspace, deadline, isPrivileged: isTenant !== true, ...(signal && { signal }) };
+}
+
+function translate(error: unknown): never {
+  if (!(error instanceof EtcdError)) throw error;
+  const code = (error.failure && CODES[error.failure]) ?? 'PRECONDITION_FAILED';
+  throw new MatrixError(code, error.message, { cause: error });
+}
