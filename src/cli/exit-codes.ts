@@ -14,6 +14,7 @@ export const EXIT_CODES = {
   denied: 8,
   historyGone: 9,
   lockLost: 10,
+  incomplete: 11,
 } as const;
 
 export type ExitCode = (typeof EXIT_CODES)[keyof typeof EXIT_CODES];
@@ -33,7 +34,8 @@ export const EXIT_CODE_HELP = `Exit codes:
   8  the credentials are missing or invalid, or lack a permission
   9  watch: the cluster no longer has the changes after the token; scan, export: the keyspace
      has compacted the revision that was being read, or the snapshot was lost
- 10  lock: the lock was lost while the command ran; lease keep-alive: the lease was lost`;
+ 10  lock: the lock was lost while the command ran; lease keep-alive: the lease was lost
+ 11  backup create: the backup was written, but lacks keyspaces that could not be read`;
 
 /** A command failure. The message states the problem and then the remedy. */
 export class CliError extends Error {
@@ -84,6 +86,7 @@ const DEFAULT_CODES = {
   denied: 'PERMISSION_DENIED',
   historyGone: 'HISTORY_GONE',
   lockLost: 'LOCK_LOST',
+  incomplete: 'BACKUP_INCOMPLETE',
 } as const;
 
 function kindOf(error: MatrixError): FailureKind {

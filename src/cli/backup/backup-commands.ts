@@ -22,7 +22,8 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .description('create, list, verify, prune and delete backups')
     .addHelpText('after', HELP);
   addLocation(backup.command('create'))
-    .description('back up a running cluster at one consistent moment')
+    .description('back up a running cluster at one consistent moment, or some of its keyspaces')
+    .addOption(keyspacesOption('back up only this keyspace').conflicts(['perShard', 'pauseMax']))
     .addOption(
       keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
     )
@@ -38,7 +39,9 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     )
     .option('--per-shard', 'pause no writes; each shard is then from its own moment')
     .option('--full', 'read every shard, and check and repair the stored chunks that are reused')
-    .addOption(keepOption('after a success, prune all but this many backups of this cluster'))
+    .addOption(
+      keepOption('after a success, prune all but this many backups of this cluster or keyspace'),
+    )
     .addOption(resultFileOption())
     .addHelpText('after', CREATE_HELP)
     .action(async (_location: string, _options: unknown, command: Command) => {
@@ -64,7 +67,9 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     });
   addLocation(backup.command('prune'))
     .description('delete old backups, and the data that only they use')
-    .addOption(keepOption('number of backups to keep for each cluster').makeOptionMandatory())
+    .addOption(
+      keepOption('number of backups to keep for each cluster or keyspace').makeOptionMandatory(),
+    )
     .addOption(
       new Option(
         '--grace <time>',
@@ -106,8 +111,14 @@ Writes wait briefly while all shards take a snapshot; reads continue. Every back
 uploads only the chunks that the location lacks. An interrupted run leaves no backup, and the next
 run reuses its chunks. With authentication, it needs the permission admin.
 
+With --keyspace, the backup holds nothing else, no write waits, and the permission for that keyspace
+is enough.
+
+If a keyspace cannot be read, the backup holds everything else, and the exit code is 11.
+
 Examples:
   mkv backup create /var/backups/matrixkv
+  mkv backup create /var/backups/tenant-a --keyspace tenant-a
   openssl rand -base64 32 > backup.key                 keep a copy: a lost key loses the backups
   mkv backup create s3://backups/prod --key-file backup.key --keep 14
   mkv backup create s3://backups/prod --s3-endpoint https://s3.example.com --rate unlimited`;
@@ -144,6 +155,12 @@ one that is corrupt. It fails while a backup runs, or while a named one is verif
 
 Examples:
   mkv backup delete /var/backups/matrixkv 20261226T225828.445Z-e4f08dfa`;
+
+function keyspacesOption(description: string): Option {
+  return new Option('--keyspace <name>', `${description} (repeatable)`).argParser(
+    (name: string, earlier: readonly string[] = []) => [...earlier, name],
+  );
+}
 
 function parseGrace(text: string): number {
   const milliseconds = parseDuration(text);

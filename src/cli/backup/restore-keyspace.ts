@@ -2,7 +2,6 @@
 
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { BackupError } from '../../lib/backup/backup-error.ts';
-import { defaultBackupName } from '../../lib/backup/default-backup.ts';
 import { restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { warnAfterImport } from '../keyspace/full-warning.ts';
@@ -37,7 +36,7 @@ export async function restoreOneKeyspace(
       keyspace,
       as,
       name: options.backup,
-      defaultName: () => defaultBackupName(session, () => liveClusterId(options, context)),
+      preferredClusterId: () => liveClusterId(options, context),
       target: target.endpoints.toSorted().join(),
       skipIfRestored: options.skipIfRestored === true,
       dryRun: options.dryRun === true,

@@ -78,7 +78,7 @@ function withBackupAndCluster<Value>(
   const { terminal } = context;
   return withStorage({ options, context, label: 'Verifying' }, async (session) => {
     const defaultName = (): Promise<string> =>
-      defaultBackupName(session, () => liveClusterId(options, context));
+      defaultBackupName(session, { preferredClusterId: () => liveClusterId(options, context) });
     return await withHeldBackup({ ...session, name: options.backup, defaultName }, ({ summary }) =>
       withClient(options, context, (kv) =>
         // `withClient` would attribute a failure of the storage to the cluster.

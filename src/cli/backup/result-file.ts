@@ -9,21 +9,25 @@ import { CliError } from '../exit-codes.ts';
 
 /** Kubernetes truncates a termination message, which would leave invalid JSON. */
 const RESULT_BYTES_MAX = 2_000;
+const MISSING_NAMES_MAX = 10;
 
 export interface CommandResult {
-  readonly backup: Pick<BackupSummary, 'name' | 'backupId' | 'takenAt' | 'keys' | 'sizeBytes'>;
+  readonly backup: Pick<
+    BackupSummary,
+    'name' | 'backupId' | 'takenAt' | 'keys' | 'sizeBytes' | 'missingKeyspaces'
+  >;
   readonly uploadedBytes?: number;
   readonly pauseMs?: number;
   readonly outcome?: RestoreResult['outcome'];
 }
 
-export async function withResultFile(
+export async function withResultFile<Result extends CommandResult>(
   path: string | undefined,
-  work: () => Promise<CommandResult>,
-): Promise<void> {
+  work: () => Promise<Result>,
+): Promise<Result> {
   // This finds a wrong path before the work, and leaves no earlier result behind after a kill.
   await write(path, '');
-  let result: CommandResult;
+  let result: Result;
   try {
     result = await work();
   } catch (error) {
@@ -31,10 +35,16 @@ export async function withResultFile(
     await write(path, formatError(CliError.from(error).message)).catch(() => {});
     throw error;
   }
-  const { name, backupId, takenAt, keys, sizeBytes } = result.backup;
+  const { name, backupId, takenAt, keys, sizeBytes, missingKeyspaces: names } = result.backup;
   const { uploadedBytes, pauseMs, outcome } = result;
   const summary = { name, backupId, takenAt: formatTime(takenAt), keys, sizeBytes };
-  await write(path, `${JSON.stringify({ ...summary, uploadedBytes, pauseMs, outcome })}\n`);
+  const missing = names && {
+    missing: names.length,
+    missingKeyspaces: names.slice(0, MISSING_NAMES_MAX),
+  };
+  const json = { ...summary, uploadedBytes, pauseMs, outcome, ...missing };
+  await write(path, `${JSON.stringify(json)}\n`);
+  return result;
 }
 
 function formatError(message: string): string {

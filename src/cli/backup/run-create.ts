@@ -1,44 +1,44 @@
 // Runs `mkv backup create`.
 
-import { type CreateResult, createBackup } from '../../lib/backup/create/create-backup.ts';
+import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import type { BackupResult } from '../../lib/backup/create/backup-steps.ts';
+import { createBackup } from '../../lib/backup/create/create-backup.ts';
+import { createKeyspaceBackup } from '../../lib/backup/create/create-keyspace-backup.ts';
 import { type PruneResult, pruneBackups } from '../../lib/backup/prune-backups.ts';
 import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
+import type { Target } from '../http/endpoints.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
+import { httpChangeService } from './http-changes.ts';
 import { httpSnapshotService } from './http-snapshots.ts';
 import { withResultFile } from './result-file.ts';
 import { printPruned, pruneToJson } from './run-prune.ts';
 import type { StorageOptions } from './storage-options.ts';
 import { type StorageSession, toCliError, withStorage } from './storage-session.ts';
-import { backupToJson, describeContent } from './summaries.ts';
+import { backupToJson, describeContent, describeMissing } from './summaries.ts';
 
 interface CreateOptions extends StorageOptions {
   /** Bytes per second. */
   readonly rate: number;
   /** Milliseconds. */
   readonly pauseMax: number;
+  readonly keyspace?: readonly string[];
   readonly perShard?: boolean;
   readonly full?: boolean;
   readonly keep?: number;
   readonly resultFile?: string;
 }
 
+type Created = BackupResult & { readonly pauseMs: number };
+
 export async function runCreate(options: CreateOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
-  await withResultFile(options.resultFile, async () => {
+  const { backup } = await withResultFile(options.resultFile, async () => {
     const target = await endpointsOf(options, context);
     const invocation = { options, context, label: 'Backing up', creates: true };
     return await withStorage(invocation, async (session) => {
-      const created = await createBackup({
-        ...session,
-        snapshots: httpSnapshotService(target, session.clock),
-        keyspaces: httpKeyspaceService(target, session.clock),
-        isPerShard: options.perShard === true,
-        isFull: options.full === true,
-        pauseMaxMs: options.pauseMax,
-        bytesPerSecondMax: options.rate,
-      }).catch((error: unknown) => {
+      const created = await create(session, { options, target }).catch((error: unknown) => {
         if (session.signal.aborted) throw new CliError('failed', INTERRUPTED, 'CANCELLED');
         const { code, message } = CliError.from(error);
         throw code === 'DISK_FULL' ? new CliError('failed', `${message}. ${FULL}`, code) : error;
@@ -56,6 +56,33 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
       return created;
     });
   });
+  const missing = describeMissing(backup);
+  if (missing === undefined) return;
+  const text = `Backup ${backup.name} lacks ${missing}, which could not be read. It holds everything else: see \`mkv keyspace list\``;
+  throw new CliError('incomplete', text);
+}
+
+async function create(
+  session: StorageSession,
+  { options, target }: { readonly options: CreateOptions; readonly target: Target },
+): Promise<Created> {
+  const shared = {
+    ...session,
+    keyspaces: httpKeyspaceService(target, session.clock),
+    isFull: options.full === true,
+    bytesPerSecondMax: options.rate,
+  };
+  if (options.keyspace !== undefined) {
+    const names = options.keyspace.map((name) => checkKeyspaceName(name));
+    const changes = httpChangeService(target, session.clock);
+    return { ...(await createKeyspaceBackup({ ...shared, changes, names })), pauseMs: 0 };
+  }
+  return await createBackup({
+    ...shared,
+    snapshots: httpSnapshotService(target, session.clock),
+    isPerShard: options.perShard === true,
+    pauseMaxMs: options.pauseMax,
+  });
 }
 
 const INTERRUPTED =
@@ -70,7 +97,7 @@ async function prune(
 ): Promise<PruneResult | undefined> {
   if (keep === undefined) return undefined;
   try {
-    return await pruneBackups({ ...session, keep, created: name });
+    return await pruneBackups({ ...session, keep, created: [name] });
   } catch (error) {
     const reason = toCliError(error, session.signal).message;
     const text = `Backup ${name} is complete, but pruning failed: ${reason}`;
@@ -78,12 +105,12 @@ async function prune(
   }
 }
 
-function describeCreated(created: CreateResult, location: string): string {
+function describeCreated(created: Created, location: string): string {
   const { backup, uploadedBytes, uploadedChunks, repairedChunks, pauseMs } = created;
   const uploaded = `Uploaded ${uploadedChunks} of ${counted(backup.chunks, 'chunk')} (${formatSize(uploadedBytes)})`;
   const repaired = repairedChunks > 0 ? `, and repaired ${repairedChunks}` : '';
-  const pause = backup.isPerShard
-    ? 'Writes did not pause, so each shard is from its own moment'
-    : `Writes paused for at most ${formatDuration(Math.ceil(pauseMs))}`;
+  let pause = `Writes paused for at most ${formatDuration(Math.ceil(pauseMs))}`;
+  if (backup.isPerShard) pause = 'Writes did not pause, so each shard is from its own moment';
+  if (backup.onlyKeyspaces !== undefined) pause = 'Writes did not pause';
   return `Created backup ${backup.name} in ${location}: ${describeContent(backup)}\n${uploaded}${repaired}. ${pause}\n`;
 }

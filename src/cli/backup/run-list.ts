@@ -35,7 +35,7 @@ export async function runList(options: StorageOptions, context: CommandContext):
 function toTable(backups: readonly BackupSummary[]): string {
   const ids = new Set(backups.map(({ clusterId }) => clusterId));
   const hasInstances = newestOfEachInstance(backups).length !== ids.size;
-  const hasKeyspaces = backups.some(({ keyspaces }) => keyspaces !== undefined);
+  const hasKeyspaces = backups.some((one) => (one.keyspaces ?? one.missingKeyspaces) !== undefined);
   const heads = [
     ...HEADS,
     ...(hasKeyspaces ? ['KEYSPACES'] : []),
@@ -43,10 +43,16 @@ function toTable(backups: readonly BackupSummary[]): string {
   ];
   const rows = backups.map((backup) => [
     ...toRow(backup),
-    ...(hasKeyspaces ? [backup.keyspaces ?? 0] : []),
+    ...(hasKeyspaces ? [describeKeyspaces(backup)] : []),
     ...(hasInstances ? [backup.instanceId ?? 'unknown'] : []),
   ]);
   return formatTable(heads, rows);
+}
+
+function describeKeyspaces(backup: BackupSummary): string | number {
+  const { keyspaces = 0, onlyKeyspaces, missingKeyspaces } = backup;
+  const held = onlyKeyspaces ? `only ${onlyKeyspaces.map(({ name }) => name).join()}` : keyspaces;
+  return missingKeyspaces ? `${held}, missing ${missingKeyspaces.join()}` : held;
 }
 
 function toRow(backup: BackupSummary): (string | number)[] {
@@ -58,6 +64,6 @@ function toRow(backup: BackupSummary): (string | number)[] {
     formatSize(backup.sizeBytes),
     formatSize(backup.storedBytes),
     backup.keyId === undefined ? 'no' : 'yes',
-    backup.isPerShard ? 'per shard' : 'cluster',
+    backup.isPerShard ? 'per shard' : backup.onlyKeyspaces ? 'keyspace' : 'cluster',
   ];
 }

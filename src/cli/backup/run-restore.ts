@@ -18,7 +18,7 @@ import { previewPrefix, restorePrefix } from './restore-prefix.ts';
 import { type CommandResult, withResultFile } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
 import { afterChanges, type StorageSession, toCliError, withStorage } from './storage-session.ts';
-import { backupToJson, describeContent } from './summaries.ts';
+import { backupToJson, describeContent, describeMissing } from './summaries.ts';
 
 interface RestoreOptions extends StorageOptions {
   readonly backup?: string;
@@ -71,6 +71,12 @@ async function restoreCluster(
     const restored = options.dryRun === true ? 'Would restore' : 'Restored';
     const verb = result.outcome === 'already-restored' ? 'Already restored' : restored;
     context.terminal.out(`${verb} backup ${backup.name}: ${describeContent(backup)}\n`);
+  }
+  const missing = describeMissing(backup);
+  if (missing !== undefined) {
+    context.terminal.note(
+      `Warning: the backup lacks ${missing}, which could not be read. \`mkv restore ${options.location} --keyspace NAME\` restores a keyspace from the newest backup that has it`,
+    );
   }
   return result;
 }

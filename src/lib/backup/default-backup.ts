@@ -3,19 +3,34 @@
 
 import { MatrixError } from '../kernel/errors.ts';
 import { counted } from '../kernel/quantity.ts';
+import { asResult, BackupError } from './backup-error.ts';
 import { type BackupContext, notify } from './context.ts';
 import type { BackupSummary } from './format/manifest.ts';
 import { listBackups } from './list-backups.ts';
-import { mayBeSameCluster, newestOfEachInstance } from './retention/cluster-instances.ts';
+import { readManifest } from './location/manifests.ts';
+import {
+  hasSeveralClusters,
+  instanceOf,
+  newestOfEachInstance,
+} from './retention/cluster-instances.ts';
 
-/** `preferredClusterId` is called only if several clusters have backups. */
+export interface Wanted {
+  /** Without it, the backup must be one of a whole cluster. */
+  readonly keyspace?: string;
+  /** Called only if several clusters have backups. */
+  readonly preferredClusterId?: (() => Promise<string | undefined>) | undefined;
+}
+
 export async function defaultBackupName(
   context: BackupContext,
-  preferredClusterId?: () => Promise<string | undefined>,
+  { keyspace, preferredClusterId }: Wanted = {},
 ): Promise<string> {
   const { location } = context.store;
   const { backups, unreadable } = await listBackups(context);
-  const newest = newestOfEachInstance(backups);
+  const newest =
+    keyspace === undefined
+      ? newestOfEachInstance(backups.filter(({ onlyKeyspaces }) => onlyKeyspaces === undefined))
+      : await newestWithKeyspace(context, { backups, keyspace });
   let candidates = newest;
   if (hasSeveralClusters(newest)) {
     const preferred = await preferredClusterId?.();
@@ -28,7 +43,14 @@ export async function defaultBackupName(
   // An unreadable backup may be of that cluster, and an older one would lose data silently.
   const names = [...candidates, ...unreadable].map(({ name }) => name);
   const name = names.sort().at(-1);
-  if (name === undefined) throw new MatrixError('NOT_FOUND', `${location} has no backups`);
+  if (name === undefined) {
+    const wanted =
+      keyspace === undefined
+        ? 'of a cluster, only of single keyspaces: restore one with --keyspace'
+        : `with keyspace ${keyspace}`;
+    const text = `${location} has no ${backups.length === 0 ? 'backups' : `backup ${wanted}`}`;
+    throw new MatrixError('NOT_FOUND', text);
+  }
   // Usually the cluster was only upgraded, so this must not stop a restore.
   const other = candidates.find((backup) => backup.name !== name);
   if (other !== undefined && candidates.length > 1) {
@@ -38,8 +60,25 @@ export async function defaultBackupName(
   return name;
 }
 
-function hasSeveralClusters(backups: readonly BackupSummary[]): boolean {
-  return backups.some((a) => backups.some((b) => !mayBeSameCluster(a, b)));
+/** One for each cluster. Only the manifest of a cluster's backup names its keyspaces. */
+async function newestWithKeyspace(
+  context: BackupContext,
+  { backups, keyspace }: { readonly backups: readonly BackupSummary[]; readonly keyspace: string },
+): Promise<BackupSummary[]> {
+  const hasIt = async ({ name, keyspaces, onlyKeyspaces }: BackupSummary): Promise<boolean> => {
+    if (keyspaces === undefined) return false;
+    if (onlyKeyspaces !== undefined) return onlyKeyspaces.some((one) => one.name === keyspace);
+    const manifest = await readManifest(context, name).catch(asResult);
+    // The restore reports a manifest that it cannot read.
+    if (manifest instanceof BackupError) return manifest.reason !== 'missing';
+    return manifest.keyspaces.some((one) => one.name === keyspace);
+  };
+  const newest = new Map<string, BackupSummary>();
+  for (const backup of backups.toReversed()) {
+    const instance = instanceOf(backup);
+    if (!newest.has(instance) && (await hasIt(backup))) newest.set(instance, backup);
+  }
+  return [...newest.values()].reverse();
 }
 
 function describe({ name, clusterId, keys }: BackupSummary): string {

@@ -70,7 +70,7 @@ describe('pruneBackups()', () => {
       const lost = await createSeveral(world, 2);
       world.cluster.clusterId = 'other';
       const [older, created = ''] = await createSeveral(world, 2);
-      const { deleted } = await world.prune({ created, graceMs: 0 });
+      const { deleted } = await world.prune({ created: [created], graceMs: 0 });
       assert.deepEqual(namesOf(deleted), [older]);
       for (const name of lost) await world.verify(name);
     }));
@@ -87,7 +87,7 @@ describe('pruneBackups()', () => {
   it('deletes no chunk while a manifest is unreadable', () =>
     inWorld(async (world) => {
       const names = await createSeveral(world, 3);
-      world.forgeManifest((text) => text.replace('"format":1', '"format":5'));
+      world.forgeManifest((text) => text.replace('"format":1', '"format":6'));
       const chunks = world.names('chunks/');
       const { kept, unreadable, chunksKeptBecause } = await world.prune({ graceMs: 0 });
       assert.deepEqual([namesOf(kept), namesOf(unreadable)], [[names[1]], [names[2]]]);

@@ -5,7 +5,7 @@ import { decodeEntries, type Entry } from './api/entries.ts';
 import type { Chunk } from './format/chunk.ts';
 import { type BackupSummary, nativeChunksOf } from './format/manifest.ts';
 import { readChunk, sizeOf, verifyChunks } from './location/chunks.ts';
-import { type BackupChoice, openBackup } from './location/manifests.ts';
+import { type BackupChoice, openBackup, requireWholeCluster } from './location/manifests.ts';
 import { cancellable } from './tasks/cancellation.ts';
 
 export interface ReadRangeOptions extends BackupChoice {
@@ -25,6 +25,7 @@ export interface BackupRange {
 export function readBackupRange(options: ReadRangeOptions): Promise<BackupRange> {
   return cancellable(options.signal, async () => {
     const manifest = await openBackup(options);
+    requireWholeCluster(manifest.summary);
     const chunks = nativeChunksOf(manifest).filter((chunk) => rangesOverlap(chunk, options.range));
     if (options.verifyFirst === true) await verifyChunks(options, chunks);
     const entries = entriesIn(chunks, options);

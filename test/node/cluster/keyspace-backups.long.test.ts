@@ -2,32 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type {
-  KeyspaceKey,
-  KeyspaceService,
-} from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { revisionFloorAt } from '../../../src/lib/api/kv/version-floor.ts';
-import type { ProgressEvent } from '../../../src/lib/backup/context.ts';
-import { type CreateOptions, createBackup } from '../../../src/lib/backup/create/create-backup.ts';
 import { pruneBackups } from '../../../src/lib/backup/prune-backups.ts';
 import { readBackupRange } from '../../../src/lib/backup/read-backup-range.ts';
-import {
-  type RestoreOptions,
-  restoreBackup,
-} from '../../../src/lib/backup/restore/restore-backup.ts';
-import {
-  type KeyspaceRestoreOptions,
-  restoreKeyspace,
-} from '../../../src/lib/backup/restore/restore-keyspace.ts';
-import { KEY } from '../../../src/lib/backup/testing/backup-world.ts';
 import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { verifyBackup } from '../../../src/lib/backup/verify-backup.ts';
-import { EMPTY, toHex, utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { type ErrorCode, MatrixError } from '../../../src/lib/kernel/errors.ts';
-import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { textOf } from './feature-cluster.ts';
-import { startKeyspaces } from './keyspace-cluster.ts';
+import { failing, startBackups } from './keyspace-backup-cluster.ts';
 
 const BACKUP_TIME = Date.UTC(2027, 0, 1);
 const RESTORE_TIME = Date.UTC(2027, 0, 2);
@@ -39,87 +22,12 @@ const LEASES = [
   { id: 7n, ttlSeconds: 7200 },
 ];
 
-const random = new SeededRandom(1);
 const store = new MemoryStore({ wallNow: () => BACKUP_TIME });
-const notices: string[] = [];
-const progress: Extract<ProgressEvent, { type: 'progress' }>[] = [];
-
-async function start(wallTime: number, config: Parameters<typeof startKeyspaces>[0] = {}) {
-  const started = await startKeyspaces(config);
-  const { cluster } = started;
-  const { node, clock } = cluster.member('n4');
-  clock.setWall(wallTime - clock.wallNow());
-  const { keyspaces } = node.etcd;
-  const onProgress = (event: ProgressEvent): void => {
-    if (event.type === 'notice') notices.push(event.message);
-    else progress.push(event);
-  };
-  const context = { store, clock, random, key: KEY, onProgress, keyspaces };
-  const limit = () => ({ deadline: clock.now() + 30_000 });
-  return {
-    ...started,
-    context,
-    limit,
-    backUp: (options: Partial<CreateOptions> = {}) => {
-      notices.length = 0;
-      return cluster.settle(createBackup({ ...context, snapshots: node.snapshots, ...options }));
-    },
-    restore: (options: Partial<RestoreOptions> = {}) =>
-      cluster.settle(restoreBackup({ ...context, restore: node.restore, ...options })),
-    restoreOne: (options: Partial<KeyspaceRestoreOptions> = {}) =>
-      cluster.settle(restoreKeyspace({ ...context, keyspace: 'k', ...options })),
-    state: async () => (await cluster.settle(node.restore.status(limit()))).state,
-    phases: async () =>
-      (await cluster.settle(keyspaces.list(limit()))).map(({ name, phase }) => `${name} ${phase}`),
-    remove: (name: string) => cluster.settle(keyspaces.delete(name, limit())),
-    content: (name = 'k') => cluster.settle(contentOf(name)),
-    /** The same service, with a hook that runs before each call. */
-    intercepted: (before: (method: string) => unknown): KeyspaceService =>
-      new Proxy(keyspaces, {
-        get:
-          (service, method: keyof KeyspaceService) =>
-          async (...args: unknown[]) => {
-            await before(method);
-            return await Reflect.apply(service[method], service, args);
-          },
-      }),
-  };
-
-  async function contentOf(name: string) {
-    const keys: KeyspaceKey[] = [];
-    for (let page = await keyspaces.read({ name }, limit()); ; ) {
-      keys.push(...page.keys);
-      if (page.isLast) break;
-      const after = { revision: page.revision, lastKey: keys.at(-1)?.key ?? EMPTY };
-      page = await keyspaces.read({ name, after }, limit());
-    }
-    const { quotaBytes, retentionMs } = await keyspaces.status(name, limit());
-    return {
-      settings: { quotaBytes, retentionMs },
-      leases: (await keyspaces.leases(name, limit())).toSorted((a, b) => Number(a.id - b.id)),
-      keys: keys.map(({ key, value, ...rest }) => ({ ...rest, pair: [key, value].map(toHex) })),
-    };
-  }
-}
-
-/** Fails the calls of a method, from its `from`th on, `times` times. */
-function failing(
-  wanted: string,
-  {
-    code = 'PERMISSION_DENIED',
-    from = 1,
-    times = 1,
-  }: { code?: ErrorCode; from?: number; times?: number } = {},
-) {
-  let calls = 0;
-  return (method: string): void => {
-    if (method !== wanted) return;
-    calls += 1;
-    if (calls >= from && calls < from + times) throw new MatrixError(code, 'Injected');
-  };
-}
+const start = (wallTime: number, config?: Parameters<typeof startBackups>[1]) =>
+  startBackups({ store, wallTime }, config);
 
 const source = await start(BACKUP_TIME);
+const { notices, progress } = source;
 await source.native.put('native', 'value');
 await source.create('empty');
 await source.create('k', SETTINGS);
@@ -273,9 +181,12 @@ test('a lost revision restarts the keyspace a few times, and other failures end 
   assert.deepEqual(notices, ['Cannot read keyspace k: Injected. Starting the keyspace over']);
   const manifests = () => [...store.objects.keys()].filter((name) => name.startsWith('backups/'));
   const before = manifests();
-  await assert.rejects(backUp({ code: 'HISTORY_GONE', times: 99 }), /Gave up after 4 attempts/);
   await assert.rejects(backUp({}), { code: 'PERMISSION_DENIED' });
   assert.deepEqual(manifests(), before);
+  assert.deepEqual((await backUp({ code: 'HISTORY_GONE', times: 99 })).backup.missingKeyspaces, [
+    'k',
+  ]);
+  assert.match(notices.join(), /Gave up after 4 attempts/);
 });
 
 test('a backup holds one revision, even if a lease ends and keys change meanwhile', async () => {

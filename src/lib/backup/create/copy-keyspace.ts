@@ -1,5 +1,4 @@
-// Copies the keyspaces into chunks, each at one revision. They are not part of the snapshot,
-// because a keyspace can read a past revision, and no transaction spans two of them.
+// Copies one keyspace into chunks, at one revision.
 
 import type {
   KeyspaceCursor,
@@ -9,49 +8,63 @@ import type {
 } from '../../api/keyspace/keyspace-service.ts';
 import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
+import { EMPTY } from '../../kernel/bytes.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
-import { type Advance, notify } from '../context.ts';
+import { type Advance, type BackupContext, notify } from '../context.ts';
 import { type ChunkContent, Chunker } from '../format/chunker.ts';
 import { encodeKeyspaceKeys, encodeKeyspaceLeases } from '../format/keyspace-entries.ts';
 import { ALL_KEYS, type BackupKeyspace } from '../format/manifest-body.ts';
-import { listKeyspaces } from '../tasks/list-keyspaces.ts';
-import { callWithRetries } from '../tasks/retried-call.ts';
-import { forEachConcurrently } from '../tasks/task-group.ts';
+import { callWithRetries, type RetriedCall } from '../tasks/retried-call.ts';
 import { storeChunks, type Transfer } from './store-chunks.ts';
 
-const KEYSPACES_MAX = 4;
 const ATTEMPTS_MAX = 4;
+/** It outlasts several elections, and is how long a lost keyspace delays a backup. */
+const PATIENCE_MS = 30_000;
 /** The revision was compacted, or the keyspace was deleted and perhaps created again. */
 const CHANGE_CODES: readonly ErrorCode[] = ['HISTORY_GONE', 'NOT_FOUND', 'PRECONDITION_FAILED'];
+/** These concern the caller, and would fail for the next keyspace too. */
+const CALLER_CODES: readonly ErrorCode[] = [
+  'CANCELLED',
+  'UNAUTHENTICATED',
+  'PERMISSION_DENIED',
+  'UNSUPPORTED',
+];
 /** The shortest TTL that a keyspace grants. */
 const ENDED_LEASE_TTL_SECONDS = 2;
 
-interface KeyspaceCopy extends Transfer {
+export interface KeyspaceCopy extends Transfer {
   readonly keyspaces: KeyspaceService;
 }
 
-/** Tells the failures that a new attempt may avoid from those of the storage. */
-class KeyspaceChangedError extends MatrixError {}
+/** Tells the failures of one keyspace from those of the storage. */
+export class KeyspaceReadError extends MatrixError {}
 
-export async function copyKeyspaces(
-  copy: KeyspaceCopy,
-  listed: readonly KeyspaceStatus[],
-): Promise<readonly BackupKeyspace[]> {
-  const copied: (BackupKeyspace | undefined)[] = [];
-  const tasks = { items: listed.entries(), tasksMax: KEYSPACES_MAX, signal: copy.signal };
-  await forEachConcurrently(tasks, async ([index, status], signal) => {
-    copied[index] = await copyIfOpen({ ...copy, signal }, status);
+/** A new attempt may avoid it. */
+class KeyspaceChangedError extends KeyspaceReadError {}
+
+export function callKeyspace<Result>(
+  context: BackupContext,
+  call: RetriedCall<Result>,
+): Promise<Result> {
+  return callWithRetries(context, { ...call, patienceMs: PATIENCE_MS }).catch((error: unknown) => {
+    if (!(error instanceof MatrixError) || CALLER_CODES.includes(error.code)) throw error;
+    throw new KeyspaceReadError(error.code, error.text, { cause: error });
   });
-  return copied.filter((keyspace) => keyspace !== undefined);
 }
 
-async function copyIfOpen(
+export function readStatus(copy: KeyspaceCopy, name: string): Promise<KeyspaceStatus> {
+  return callKeyspace(copy, {
+    action: `read keyspace ${name}`,
+    call: (call) => copy.keyspaces.status(name, call),
+  });
+}
+
+/** Repeats the attempt if `copyKeyspace` loses its revision. */
+export async function withRestarts<Result>(
   copy: KeyspaceCopy,
-  listed: KeyspaceStatus,
-): Promise<BackupKeyspace | undefined> {
-  const { name } = listed;
-  let status: KeyspaceStatus | undefined = listed;
-  for (let attempt = 1; status?.phase === 'open'; attempt += 1) {
+  run: (attempt: KeyspaceCopy) => Promise<Result>,
+): Promise<Result> {
+  for (let attempt = 1; ; attempt += 1) {
     const done = { sizeBytes: 0, keys: 0 };
     const advance: Advance = (chunk) => {
       done.sizeBytes += chunk.sizeBytes;
@@ -59,28 +72,29 @@ async function copyIfOpen(
       copy.advance(chunk);
     };
     try {
-      return await copyKeyspace({ ...copy, advance }, status);
+      return await run({ ...copy, advance });
     } catch (error) {
-      if (!(error instanceof KeyspaceChangedError)) throw error;
       copy.advance({ sizeBytes: -done.sizeBytes, keys: -done.keys });
-      status = (await listKeyspaces(copy)).find((one) => one.name === name);
-      if (status?.phase !== 'open') break;
+      if (!(error instanceof KeyspaceChangedError)) throw error;
       if (attempt === ATTEMPTS_MAX) {
         const text = `${error.text}. Gave up after ${attempt} attempts: try again, with a higher --rate if it is low`;
-        throw new MatrixError('UNAVAILABLE', text, { cause: error });
+        throw new KeyspaceReadError('UNAVAILABLE', text, { cause: error });
       }
-      notify(copy, `${error.text}. Starting the keyspace over`);
+      if (error.code === 'HISTORY_GONE') notify(copy, `${error.text}. Starting the keyspace over`);
     }
   }
-  const reason = status?.phase === 'loading' ? 'is still being loaded' : 'was deleted';
-  notify(copy, `Leaving out keyspace ${name}, which ${reason}`);
-  return undefined;
 }
 
-async function copyKeyspace(copy: KeyspaceCopy, status: KeyspaceStatus): Promise<BackupKeyspace> {
+/** The default revision is the newest. */
+export async function copyKeyspace(
+  copy: KeyspaceCopy,
+  status: KeyspaceStatus,
+  revision?: number,
+): Promise<BackupKeyspace> {
   const { name, quotaBytes, retentionMs } = status;
-  const first = await readPage(copy, { name });
-  const leases = await callWithRetries(copy, {
+  const start = revision !== undefined && { after: { revision, lastKey: EMPTY } };
+  const first = await readPage(copy, { name, ...start });
+  const leases = await callKeyspace(copy, {
     action: `read the leases of keyspace ${name}`,
     call: (call) => copy.keyspaces.leases(name, call),
   }).catch(rethrowAsChange);
@@ -143,7 +157,7 @@ function readPage(
   copy: KeyspaceCopy,
   request: { readonly name: string; readonly after?: KeyspaceCursor },
 ): Promise<KeyspacePage> {
-  return callWithRetries(copy, {
+  return callKeyspace(copy, {
     action: `read keyspace ${request.name}`,
     call: (call) => copy.keyspaces.read(request, call),
   }).catch(rethrowAsChange);

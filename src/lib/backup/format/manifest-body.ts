@@ -29,7 +29,7 @@ import { isChunkId } from './object-names.ts';
 export const ALL_KEYS: KeyRange = { start: EMPTY, end: EMPTY };
 
 export interface ManifestBody {
-  /** In key order. They cover all keys, without gaps or overlaps. */
+  /** In key order. They cover all keys, without gaps or overlaps. See Scope for no shards. */
   readonly shards: readonly BackupShard[];
   /** In the order of their names. */
   readonly keyspaces: readonly BackupKeyspace[];
@@ -69,7 +69,6 @@ export function bodyToJson({ shards, keyspaces, policy }: ManifestBody): JsonObj
 /** Throws an Error that says what is invalid. */
 export function readBody(json: JsonObject): ManifestBody {
   const shards = objectsIn(json, 'shards').map(readShard);
-  if (shards.length === 0) throw new Error('it has no shards');
   for (const [index, shard] of shards.entries()) {
     const isLast = index === shards.length - 1;
     const isAdjacent = equalBytes(shard.start, shards[index - 1]?.end ?? EMPTY);

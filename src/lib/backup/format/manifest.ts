@@ -25,6 +25,7 @@ import { BackupError, corruptObject } from '../backup-error.ts';
 import type { BackupKey } from './backup-key.ts';
 import type { Chunk } from './chunk.ts';
 import { type BackupKeyspace, bodyToJson, type ManifestBody, readBody } from './manifest-body.ts';
+import { checkScope, readScope, type Scope, timeIn } from './manifest-scope.ts';
 import { manifestObject } from './object-names.ts';
 
 const FIRST_FORMAT = 1;
@@ -32,11 +33,10 @@ const FIRST_FORMAT = 1;
 const TTL_FORMAT = 2;
 const KEYSPACE_FORMAT = 3;
 const REQUEST_LIMITS_FORMAT = 4;
+const PARTIAL_FORMAT = 5;
 export const MANIFEST_BYTES_MAX = 256 * 2 ** 20;
 const ID_LINE_BYTES = idLine('0'.repeat(64)).length;
-const HEADER_LINE_BYTES_MAX = 64 * 1024;
-/** The end of the year 9999. */
-const TAKEN_AT_MAX = 253_402_300_799_999;
+const HEADER_LINE_BYTES_MAX = 4 * 2 ** 20;
 const TOTALS = ['shards', 'keyspaces', 'chunks', 'keys', 'sizeBytes', 'storedBytes'] as const;
 
 export interface BackupSummary extends Origin, Totals {
@@ -46,7 +46,7 @@ export interface BackupSummary extends Origin, Totals {
   readonly keyId: string | undefined;
 }
 
-interface Origin {
+export interface Origin extends Scope {
   readonly name: string;
   readonly clusterId: string;
   /** See ClusterSnapshot. Backups of older releases have none. */
@@ -115,8 +115,17 @@ export function encodeManifest(
   backup: Origin & ManifestBody,
   { key, random }: { readonly key: BackupKey | undefined; readonly random: Random },
 ): Uint8Array {
-  const { name, clusterId, instanceId, takenAt, isPerShard } = backup;
-  const origin = { name, clusterId, instanceId, takenAt, isPerShard };
+  const { name, clusterId, instanceId, takenAt, isPerShard, onlyKeyspaces, missingKeyspaces } =
+    backup;
+  const origin = {
+    name,
+    clusterId,
+    instanceId,
+    takenAt,
+    isPerShard,
+    onlyKeyspaces,
+    missingKeyspaces,
+  };
   const header = { format: formatOf(backup), ...origin, keyId: key?.id, ...totalsOf(backup) };
   const headerLine = utf8(`"header":${JSON.stringify(header)},\n`);
   const json = JSON.stringify(bodyToJson(backup));
@@ -140,8 +149,8 @@ export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
     const headerLine = linesOf(bytes).headerLine.toString('utf8');
     const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
     const format = numberIn(header, 'format');
-    if (format > REQUEST_LIMITS_FORMAT) {
-      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${REQUEST_LIMITS_FORMAT}: use a newer mkv`;
+    if (format > PARTIAL_FORMAT) {
+      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${PARTIAL_FORMAT}: use a newer mkv`;
       throw new BackupError(text, { reason: 'newer-format', object });
     }
     if (format < FIRST_FORMAT) throw new Error(`format ${format} does not exist`);
@@ -167,6 +176,7 @@ export function decodeManifest(
         ? objectIn(jsonIn(`{${text}`), 'body')
         : decryptBody(text, { key, headerLine }),
     );
+    checkScope(summary, body);
     const totals = totalsOf(body);
     for (const field of TOTALS) {
       if (summary[field] === totals[field]) continue;
@@ -198,7 +208,8 @@ export function keyMismatch(
   return new BackupError(text, { reason: 'wrong-key', object });
 }
 
-function formatOf(body: ManifestBody): number {
+function formatOf(body: Scope & ManifestBody): number {
+  if (body.onlyKeyspaces ?? body.missingKeyspaces) return PARTIAL_FORMAT;
   if (body.keyspaces.some(hasRaisedLimits)) return REQUEST_LIMITS_FORMAT;
   if (usesKeyspaces(body)) return KEYSPACE_FORMAT;
   return hasTtls(body) ? TTL_FORMAT : FIRST_FORMAT;
@@ -223,13 +234,12 @@ function readHeader(header: JsonObject): Omit<BackupSummary, 'name' | 'backupId'
   }
   const keyId = header['keyId'] === undefined ? undefined : stringIn(header, 'keyId');
   if (keyId !== undefined && !/^[0-9a-f]{16}$/.test(keyId)) throw new Error('"keyId" is invalid');
-  const takenAt = numberIn(header, 'takenAt');
-  if (takenAt > TAKEN_AT_MAX) throw new Error('"takenAt" is not a time');
   return {
     clusterId,
     ...(instanceId !== undefined && { instanceId }),
-    takenAt,
+    takenAt: timeIn(header, 'takenAt'),
     isPerShard: booleanIn(header, 'isPerShard'),
+    ...readScope(header),
     keyId,
     shards: numberIn(header, 'shards'),
     ...('keyspaces' in header && { keyspaces: numberIn(header, 'keyspaces') }),

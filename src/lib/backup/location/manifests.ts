@@ -62,6 +62,12 @@ export async function openBackup(choice: BackupChoice): Promise<Manifest> {
   });
 }
 
+export function requireWholeCluster({ name, onlyKeyspaces }: BackupSummary): void {
+  if (onlyKeyspaces === undefined) return;
+  const text = `Backup ${name} holds only keyspaces: restore one with --keyspace, or choose another backup with --backup`;
+  throw new MatrixError('INVALID_ARGUMENT', text);
+}
+
 function readBytes(storage: Storage, name: string): Promise<Uint8Array> {
   return readObject(storage, { object: manifestObject(name), bytesMax: MANIFEST_BYTES_MAX });
 }

@@ -1,20 +1,21 @@
 // The part of a complete restore that concerns keyspaces.
 
+import { DEFAULT_KEYSPACE } from '../../api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
 import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Advance, BackupContext } from '../context.ts';
 import { type Manifest, usesKeyspaces } from '../format/manifest.ts';
-import { listKeyspaces } from '../tasks/list-keyspaces.ts';
+import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import {
   conflictOf,
   createKeyspace,
+  findExisting,
   type Import,
   type ImportContext,
   loadKeyspace,
   openKeyspace,
-  requireKeyspaceSupport,
   sourceOf,
 } from './keyspace-import.ts';
 
@@ -31,10 +32,16 @@ export async function checkKeyspaces(
   job: Job,
   { isResumed }: { readonly isResumed: boolean },
 ): Promise<void> {
-  if (usesKeyspaces(job.manifest)) await requireKeyspaceSupport(contextOf(job));
   const imports = importsOf(job);
+  // The call checks that the cluster supports keyspaces.
+  if (usesKeyspaces(job.manifest))
+    await findExisting(contextOf(job), imports[0]?.name ?? DEFAULT_KEYSPACE);
   if (isResumed && imports.length === 0) return;
-  for (const existing of await listKeyspaces(job)) {
+  const listed = await callWithRetries(job, {
+    action: 'list the keyspaces',
+    call: async (call) => (await job.keyspaces?.list(call)) ?? [],
+  });
+  for (const existing of listed) {
     const own = imports.find(({ name }) => name === existing.name);
     const conflict = own && conflictOf(own, existing);
     if (conflict !== undefined) throw new MatrixError('PRECONDITION_FAILED', conflict);

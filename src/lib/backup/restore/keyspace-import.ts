@@ -2,7 +2,6 @@
 // are loaded in order, so the numbers of leases and keys show where an interrupted restore resumes.
 
 import { batchesOf } from '../../api/keyspace/batches.ts';
-import { DEFAULT_KEYSPACE } from '../../api/keyspace/keyspace-name.ts';
 import {
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
@@ -22,7 +21,7 @@ import { type BackupSummary, entriesOf } from '../format/manifest.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
 import { chunkObject } from '../format/object-names.ts';
 import { readChunk } from '../location/chunks.ts';
-import { callWithRetries } from '../tasks/retried-call.ts';
+import { CALL_TIMEOUT_MS, callWithRetries } from '../tasks/retried-call.ts';
 
 export interface ImportContext extends BackupContext {
   readonly keyspaces: KeyspaceService;
@@ -35,14 +34,18 @@ export interface Import {
   readonly name: string;
 }
 
-/** Asks for any keyspace, because that call waits briefly for the cluster version. */
-export async function requireKeyspaceSupport(context: ImportContext): Promise<void> {
-  await callWithRetries(context, {
-    action: 'restore a backup with keyspaces',
-    call: (call) => context.keyspaces.status(DEFAULT_KEYSPACE, call),
+/** Fails unless the cluster supports keyspaces. It waits briefly for the cluster version. */
+export function findExisting(
+  context: ImportContext,
+  name: string,
+): Promise<KeyspaceStatus | undefined> {
+  return callWithRetries(context, {
+    action: `restore keyspace ${name}`,
+    call: (call) => context.keyspaces.status(name, call),
+    patienceMs: CALL_TIMEOUT_MS,
   }).catch((error: unknown) => {
     if (!(error instanceof MatrixError)) throw error;
-    if (error.code === 'NOT_FOUND') return;
+    if (error.code === 'NOT_FOUND') return undefined;
     throw error.code === 'UNSUPPORTED' ? new MatrixError('PRECONDITION_FAILED', error.text) : error;
   });
 }

@@ -11,6 +11,7 @@ import { type BackupSummary, chunksOf, hasTtls } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
 import { checkPresent } from '../location/chunks.ts';
 import { withHeldBackup } from '../location/held-backup.ts';
+import { requireWholeCluster } from '../location/manifests.ts';
 import { cancellable } from '../tasks/cancellation.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { checkKeyspaces, createKeyspaces, loadKeyspaces, openKeyspaces } from './all-keyspaces.ts';
@@ -83,6 +84,7 @@ async function restoreFrom(job: Restore, { status, begun }: ClusterState): Promi
   const backup = job.manifest.summary;
   const rejection = rejectionOf(job, { status, begun });
   if (rejection !== undefined) throw new MatrixError('PRECONDITION_FAILED', rejection);
+  requireWholeCluster(backup);
   let counts = { loadedChunks: 0, skippedChunks: backup.chunks };
   if (status.state === 'restored') return { backup, outcome: 'already-restored', ...counts };
   const isResumed = status.state !== 'empty';

@@ -3,6 +3,7 @@
 import { MatrixError } from '../../kernel/errors.ts';
 import { withAdvice } from '../backup-error.ts';
 import { startProgress } from '../context.ts';
+import { defaultBackupName, type Wanted } from '../default-backup.ts';
 import {
   chunksOfKeyspace,
   type KeyspaceSummary,
@@ -13,21 +14,21 @@ import type { BackupKeyspace } from '../format/manifest-body.ts';
 import { checkPresent, sizeOf } from '../location/chunks.ts';
 import { type HoldOptions, withHeldBackup } from '../location/held-backup.ts';
 import { cancellable } from '../tasks/cancellation.ts';
-import { listKeyspaces } from '../tasks/list-keyspaces.ts';
 import {
   conflictOf,
   createKeyspace,
+  findExisting,
   type Import,
   type ImportContext,
   loadKeyspace,
   openKeyspace,
-  requireKeyspaceSupport,
 } from './keyspace-import.ts';
 import type { RestoreOptions, RestoreResult } from './restore-backup.ts';
 
 export interface KeyspaceRestoreOptions
   extends ImportContext,
-    Omit<HoldOptions, 'attempt'>,
+    Pick<HoldOptions, 'name'>,
+    Pick<Wanted, 'preferredClusterId'>,
     Pick<RestoreOptions, 'target' | 'skipIfRestored' | 'dryRun'> {
   /** Its name in the backup. */
   readonly keyspace: string;
@@ -47,7 +48,8 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
   let hasBegun = false;
   const attempt = { target: `${options.target ?? ''} ${name}`, hasBegun: () => hasBegun };
   // The success of a dry run must not release the backup of an unfinished restore.
-  const choice = { ...options, ...(options.dryRun !== true && { attempt }) };
+  const defaultName = (): Promise<string> => defaultBackupName(options, options);
+  const choice = { ...options, defaultName, ...(options.dryRun !== true && { attempt }) };
   return cancellable(options.signal, () =>
     withHeldBackup(choice, async (manifest) => {
       const backup = manifest.summary;
@@ -66,7 +68,7 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
 function findKeyspace({ summary, keyspaces }: Manifest, wanted: string): BackupKeyspace {
   const found = keyspaces.find(({ name }) => name === wanted);
   if (found !== undefined) return found;
-  const text = `Backup ${summary.name} has no keyspace ${wanted}. \`mkv backup verify\` lists those of a backup. If it was taken after the keyspace was deleted, choose an older one with --backup`;
+  const text = `Backup ${summary.name} has no keyspace ${wanted}. Omit --backup to take the newest backup that has it`;
   throw new MatrixError('NOT_FOUND', text);
 }
 
@@ -75,8 +77,7 @@ async function check(
   options: KeyspaceRestoreOptions,
   job: Import,
 ): Promise<RestoreResult['outcome']> {
-  await requireKeyspaceSupport(options);
-  const existing = (await listKeyspaces(options)).find(({ name }) => name === job.name);
+  const existing = await findExisting(options, job.name);
   if (existing === undefined) {
     await checkPresent(options, chunksOfKeyspace(job.keyspace)).catch(
       withAdvice('The cluster is unchanged. Choose another backup with --backup'),

@@ -14,10 +14,18 @@ export function mayBeSameCluster(a: Identity, b: Identity): boolean {
   return a.instanceId === undefined || b.instanceId === undefined || a.instanceId === b.instanceId;
 }
 
-/** Takes backups oldest first. Those without an instance id form one instance per cluster id. */
+export function hasSeveralClusters(backups: readonly Identity[]): boolean {
+  return backups.some((a) => backups.some((b) => !mayBeSameCluster(a, b)));
+}
+
+/** Backups without an instance id form one instance per cluster id. */
+export function instanceOf({ clusterId, instanceId }: Identity): string {
+  return `${instanceId} ${clusterId}`;
+}
+
+/** Takes backups oldest first. */
 export function newestOfEachInstance(backups: readonly BackupSummary[]): BackupSummary[] {
-  const keyOf = ({ clusterId, instanceId }: Identity): string => `${instanceId} ${clusterId}`;
-  return [...new Map(backups.map((backup) => [keyOf(backup), backup])).values()];
+  return [...new Map(backups.map((backup) => [instanceOf(backup), backup])).values()];
 }
 
 /**

@@ -8,14 +8,15 @@ import { listChunks } from '../location/chunks.ts';
 import type { Hold, LockSurvey } from '../location/lock.ts';
 import { listBackupNames, readManifest, type UnreadableBackup } from '../location/manifests.ts';
 import { InstanceGroups } from './cluster-instances.ts';
+import { LastCopies } from './last-copies.ts';
 
 export type Retention = KeepNewest | DeleteNamed;
 
 export interface KeepNewest {
-  /** The number of backups to keep of each cluster. */
+  /** The number of backups to keep of each cluster, and of each keyspace that has its own. */
   readonly keep: number;
-  /** The name of a new backup. Only older ones of its cluster are deleted. */
-  readonly created?: string;
+  /** The names of new backups. Only older ones of the same cluster or keyspaces are deleted. */
+  readonly created?: readonly string[];
 }
 
 export interface DeleteNamed {
@@ -92,26 +93,38 @@ async function keepNewest(options: BackupContext & KeepNewest): Promise<Rule> {
   const stored = await listChunks(options);
   const groups = new InstanceGroups();
   const counts = new Map<string, number>();
+  const lastCopies = new LastCopies();
+  const renewed = new Set<string>();
   let own: { readonly group: string; readonly clusterId: string } | undefined;
   let namesakes = 0;
   return {
     isObsolete(manifest) {
-      const { name, clusterId } = manifest.summary;
+      const { name, clusterId, onlyKeyspaces } = manifest.summary;
       const group = groups.add(manifest);
-      const count = counts.get(group) ?? 0;
-      const isObsolete = count >= keep && (created === undefined || group === own?.group);
-      if (name === created) own = { group, clusterId };
+      const series = onlyKeyspaces?.map((keyspace) => `${group} ${keyspace.name}`) ?? [group];
+      const isSurplus = series.every(
+        (one) => (counts.get(one) ?? 0) >= keep && (created === undefined || renewed.has(one)),
+      );
+      if (created?.includes(name)) {
+        own = { group, clusterId };
+        for (const one of series) renewed.add(one);
+      }
       if (clusterId === own?.clusterId && group !== own.group) namesakes += 1;
-      if (chunksOf(manifest).every(({ id, storedBytes }) => stored.get(id) === storedBytes)) {
-        counts.set(group, count + 1);
-      } else if (!isObsolete) {
+      const isIntact = chunksOf(manifest).every(
+        ({ id, storedBytes }) => stored.get(id) === storedBytes,
+      );
+      const need = lastCopies.add(manifest, { group, isIntact });
+      if (isSurplus && need !== undefined) notify(options, `Keeping backup ${name}: ${need}`);
+      if (isIntact) {
+        for (const one of series) counts.set(one, (counts.get(one) ?? 0) + 1);
+      } else if (!isSurplus) {
         // A broken backup must not displace the last good one.
         notify(
           options,
           `Backup ${name} does not count, because chunks are missing or changed size`,
         );
       }
-      return isObsolete;
+      return isSurplus && need === undefined;
     },
     finish() {
       if (own === undefined || namesakes === 0) return;

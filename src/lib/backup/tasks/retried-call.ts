@@ -17,12 +17,15 @@ export interface RetriedCall<Result> {
   readonly action: string;
   readonly call: (options: CallOptions) => Promise<Result>;
   readonly timeoutMs?: number;
+  /** A failure after this long is the last one. */
+  readonly patienceMs?: number;
 }
 
 export async function callWithRetries<Result>(
   context: BackupContext,
-  { action, call, timeoutMs = CALL_TIMEOUT_MS }: RetriedCall<Result>,
+  { action, call, timeoutMs = CALL_TIMEOUT_MS, patienceMs }: RetriedCall<Result>,
 ): Promise<Result> {
+  const giveUpAt = context.clock.now() + (patienceMs ?? Number.POSITIVE_INFINITY);
   for (let round = 0; ; round += 1) {
     throwIfCancelled(context.signal);
     try {
@@ -32,7 +35,7 @@ export async function callWithRetries<Result>(
       if (!(error instanceof MatrixError)) throw error;
       // The node's message may name the action too.
       const reason = error.text.replace(`Cannot ${action}: `, '');
-      if (isFinal(error) || round + 1 === ATTEMPTS_MAX) {
+      if (isFinal(error) || round + 1 === ATTEMPTS_MAX || context.clock.now() >= giveUpAt) {
         throw new MatrixError(error.code, `Cannot ${action}: ${reason}`, { cause: error });
       }
       notify(context, `Cannot ${action} yet, retrying: ${reason}`);

@@ -1,0 +1,39 @@
+// `ChangeService` over the HTTP API.
+
+import {
+  type ChangeService,
+  decodeChangePage,
+  KEYSPACE_HEAD,
+} from '../../lib/api/keyspace/change-service.ts';
+import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import type { WaitLimit } from '../../lib/kernel/budget.ts';
+import { view } from '../../lib/kernel/bytes.ts';
+import type { Clock } from '../../lib/kernel/clock.ts';
+import { parseObject } from '../../lib/kernel/json-reader.ts';
+import { checked } from '../../lib/kernel/json-shape.ts';
+import { decode } from '../http/api.ts';
+import type { Target } from '../http/endpoints.ts';
+import { explainMissingRoute } from '../http/http-attempt.ts';
+import { stickyCaller } from '../http/http-caller.ts';
+
+const OLDER_RELEASE = 'The node is too old for backups of single keyspaces: upgrade it first';
+
+/** Deadlines are times on `clock`. */
+export function httpChangeService(target: Target, clock: Pick<Clock, 'now'>): ChangeService {
+  const send = stickyCaller(target, clock);
+  const get = (name: string, route: string, limit: WaitLimit): Promise<Uint8Array> =>
+    send({ method: 'GET', path: `/v1/keyspaces/${checkKeyspaceName(name)}/${route}` }, limit).catch(
+      explainMissingRoute('UNSUPPORTED', OLDER_RELEASE),
+    );
+  return {
+    head: async (name, limit) => {
+      const body = await get(name, 'head', limit);
+      return decode(() => checked(parseObject(view(body).toString('utf8')), KEYSPACE_HEAD));
+    },
+    read: async ({ name, from, lastRevision }, limit) => {
+      const query = `revision=${from.revision}&skip=${from.subRevision}&last=${lastRevision}`;
+      const body = await get(name, `changes?${query}`, limit);
+      return decode(() => decodeChangePage(body));
+    },
+  };
+}

@@ -1,0 +1,103 @@
+// Backs up some keyspaces and nothing else. It calls only routes of those keyspaces, so it needs no
+// other permission, and no other shard.
+
+import type { ChangeService, KeyspaceHead } from '../../api/keyspace/change-service.ts';
+import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
+import { EMPTY_POLICY } from '../../auth/policy.ts';
+import { must } from '../../kernel/assert.ts';
+import { notify, startProgress } from '../context.ts';
+import { chunksOf } from '../format/manifest.ts';
+import type { BackupKeyspace } from '../format/manifest-body.ts';
+import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { forEachConcurrently } from '../tasks/task-group.ts';
+import {
+  type BackupOptions,
+  type BackupResult,
+  type LockedLocation,
+  manifestOf,
+  rolledBack,
+  withLockedLocation,
+} from './backup-steps.ts';
+import {
+  callKeyspace,
+  copyKeyspace,
+  type KeyspaceCopy,
+  KeyspaceReadError,
+  readStatus,
+  withRestarts,
+} from './copy-keyspace.ts';
+import { KEYSPACES_MAX } from './copy-keyspaces.ts';
+
+export interface KeyspaceBackupOptions extends BackupOptions {
+  readonly keyspaces: KeyspaceService;
+  readonly changes: ChangeService;
+  /** At least one. */
+  readonly names: readonly string[];
+}
+
+interface Copied {
+  readonly head: KeyspaceHead;
+  readonly keyspace: BackupKeyspace;
+}
+
+/** It succeeds if it can read one of them: see `missingKeyspaces` of the result. */
+export function createKeyspaceBackup(options: KeyspaceBackupOptions): Promise<BackupResult> {
+  const names = [...new Set(options.names)].sort();
+  return withLockedLocation(options, async (location) => {
+    const copy = { ...options, ...location.transfer, advance: startProgress(options, 0) };
+    const copies = new Map<string, Copied>();
+    const failures: KeyspaceReadError[] = [];
+    const tasks = { items: names, tasksMax: KEYSPACES_MAX, signal: options.signal };
+    await forEachConcurrently(tasks, async (name, signal) => {
+      try {
+        const copied = await withRestarts({ ...copy, signal }, (attempt) =>
+          copyAtHead({ ...copy, ...attempt }, { name, location }),
+        );
+        copies.set(name, copied);
+      } catch (error) {
+        if (!(error instanceof KeyspaceReadError)) throw error;
+        failures.push(error);
+      }
+    });
+    if (failures.length === names.length) throw must(failures[0], 'A backup needs a keyspace');
+    for (const { text } of failures) notify(options, `${text}. Continuing without it`);
+    const copied = names.flatMap((name) => copies.get(name) ?? []);
+    const { clusterId, instanceId } = must(copied[0], 'A keyspace must have been copied').head;
+    return await location.commit({
+      clusterId,
+      instanceId,
+      takenAt: Math.max(...copied.map(({ head }) => head.at)),
+      isPerShard: false,
+      onlyKeyspaces: copied.map(({ keyspace: { name }, head: { historyId, revision, at } }) => {
+        return { name, historyId, revision, at };
+      }),
+      missingKeyspaces: failures.length > 0 ? names.filter((name) => !copies.has(name)) : undefined,
+      shards: [],
+      keyspaces: copied.map(({ keyspace }) => keyspace),
+      policy: EMPTY_POLICY,
+    });
+  });
+}
+
+/** A new history compacts all earlier revisions, so the keys belong to the history of the head. */
+async function copyAtHead(
+  copy: KeyspaceCopy & KeyspaceBackupOptions,
+  { name, location }: { readonly name: string; readonly location: LockedLocation },
+): Promise<Copied> {
+  const head = await callKeyspace(copy, {
+    action: `read keyspace ${name}`,
+    call: (call) => copy.changes.head(name, call),
+  });
+  const newest = location.backups.findLast(
+    (backup) =>
+      mayBeSameCluster(backup, head) && backup.onlyKeyspaces?.some((one) => one.name === name),
+  );
+  location.checkTime(head.at, newest);
+  if (newest?.onlyKeyspaces?.some((one) => one.name === name && one.revision > head.revision)) {
+    throw rolledBack(newest);
+  }
+  const previous = copy.isFull === true ? undefined : await manifestOf(copy, newest);
+  if (previous !== undefined) copy.uploader.trust(chunksOf(previous));
+  const status = await readStatus(copy, name);
+  return { head, keyspace: await copyKeyspace(copy, status, head.revision) };
+}

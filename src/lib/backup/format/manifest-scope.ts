@@ -1,0 +1,75 @@
+// The fields of a manifest's header that say that a backup holds less than its whole cluster.
+
+import { isKeyspaceName } from '../../api/keyspace/keyspace-name.ts';
+import {
+  type JsonObject,
+  numberIn,
+  objectsIn,
+  stringIn,
+  stringsIn,
+} from '../../kernel/json-reader.ts';
+import type { ManifestBody } from './manifest-body.ts';
+
+/** The end of the year 9999. */
+const TIME_MAX = 253_402_300_799_999;
+
+export interface Scope {
+  /** Present if the backup has nothing but these keyspaces: no shards, and an empty policy. */
+  readonly onlyKeyspaces?: readonly KeyspaceMoment[] | undefined;
+  /** The keyspaces that it should have, but that could not be read. Absent if there are none. */
+  readonly missingKeyspaces?: readonly string[] | undefined;
+}
+
+/** The revision of a keyspace at one time. No change up to it is newer. */
+export interface Mark {
+  readonly revision: number;
+  /** Milliseconds since 1970, on a node's clock. */
+  readonly at: number;
+}
+
+export interface KeyspaceMoment extends Mark {
+  readonly name: string;
+  /** See KeyspaceHead. */
+  readonly historyId: string;
+}
+
+/** Throws an Error that says what is invalid, like the functions below. */
+export function readScope(header: JsonObject): Scope {
+  return {
+    ...('onlyKeyspaces' in header && {
+      onlyKeyspaces: objectsIn(header, 'onlyKeyspaces').map(readMoment),
+    }),
+    ...('missingKeyspaces' in header && {
+      missingKeyspaces: stringsIn(header, 'missingKeyspaces').map(checkName),
+    }),
+  };
+}
+
+export function checkScope({ onlyKeyspaces }: Scope, { shards, keyspaces }: ManifestBody): void {
+  if (onlyKeyspaces === undefined) {
+    if (shards.length === 0) throw new Error('it has no shards');
+    return;
+  }
+  const [listed, held] = [onlyKeyspaces, keyspaces].map((list) =>
+    list.map(({ name, revision }) => `${name} ${revision}`).join(),
+  );
+  if (shards.length > 0 || listed !== held) throw new Error('"onlyKeyspaces" is not its content');
+}
+
+export function timeIn(json: JsonObject, field: string): number {
+  const time = numberIn(json, field);
+  if (time > TIME_MAX) throw new Error(`"${field}" is not a time`);
+  return time;
+}
+
+function readMoment(json: JsonObject): KeyspaceMoment {
+  const historyId = stringIn(json, 'historyId');
+  if (!/^[0-9a-f]{16}$/.test(historyId)) throw new Error('"historyId" is invalid');
+  const name = checkName(stringIn(json, 'name'));
+  return { name, historyId, revision: numberIn(json, 'revision'), at: timeIn(json, 'at') };
+}
+
+function checkName(name: string): string {
+  if (!isKeyspaceName(name)) throw new Error('a keyspace has an invalid name');
+  return name;
+}

@@ -1,0 +1,137 @@
+// Backups that hold less than their cluster: those of single keyspaces, and those that lack one.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
+import { defaultBackupName } from '../../../src/lib/backup/default-backup.ts';
+import { manifestObject } from '../../../src/lib/backup/format/object-names.ts';
+import { readBackupRange } from '../../../src/lib/backup/read-backup-range.ts';
+import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
+import { EMPTY } from '../../../src/lib/kernel/bytes.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { textOf } from './feature-cluster.ts';
+import { startBackups } from './keyspace-backup-cluster.ts';
+
+const TIME = Date.UTC(2027, 0, 1);
+const store = new MemoryStore({ wallNow: () => TIME });
+const source = await startBackups({ store, wallTime: TIME });
+const { cluster, context } = source;
+await source.native.put('native', 'value');
+for (const keyspace of ['k', 'other']) {
+  await source.create(keyspace);
+  await source.put('key', keyspace, { keyspace });
+}
+
+test.beforeEach(() => store.objects.clear());
+
+const nameOf = async (created: Promise<{ backup: { name: string } }>): Promise<string> => {
+  const { backup } = await created;
+  await cluster.run(10);
+  return backup.name;
+};
+const keptBy = async (options?: Parameters<typeof source.prune>[0]): Promise<string[]> =>
+  (await source.prune(options)).kept.map(({ name }) => name);
+const manifestText = (name: string): string =>
+  textOf(store.objects.get(manifestObject(name))?.bytes ?? EMPTY);
+
+/** The keyspace `other` fails from the first call of this method on. */
+function losingOther(firstFailure: string): KeyspaceService {
+  let isLost = false;
+  return source.intercepted((method, request) => {
+    if (request !== 'other' && Reflect.get(Object(request), 'name') !== 'other') return;
+    isLost ||= method === firstFailure;
+    if (isLost) throw new MatrixError('UNAVAILABLE', 'No leader');
+  });
+}
+
+test('a backup of one keyspace neither reads nor holds anything else', async () => {
+  const calls = new Set<string>();
+  const keyspaces = source.intercepted((method) => calls.add(method));
+  const { backup } = await source.backUpOnly(['k'], { keyspaces, key: undefined });
+  assert.deepEqual([backup.keys, backup.shards], [1, 0]);
+  assert.match(manifestText(backup.name), /"format":5,/);
+  assert.doesNotMatch(manifestText(backup.name), /other/);
+  await source.restoreOne({ as: 'copy', keyspaces, key: undefined });
+  assert.deepEqual(await source.content('copy'), await source.content('k'));
+  assert.deepEqual([calls.has('list'), calls.has('survey')], [false, false]);
+  await source.remove('copy');
+});
+
+test('each restore takes the newest backup that has what it needs', async () => {
+  const ofK = await nameOf(source.backUpOnly(['k']));
+  await assert.rejects(defaultBackupName(context), { text: /only of single keyspaces/ });
+  await assert.rejects(defaultBackupName(context, { keyspace: 'other' }), { code: 'NOT_FOUND' });
+  const range = { start: EMPTY, end: EMPTY };
+  await assert.rejects(readBackupRange({ ...context, range }), { text: /holds only keyspaces/ });
+  const empty = await startBackups({ store, wallTime: TIME }, { awaitsRestore: true });
+  await assert.rejects(empty.restore({ name: ofK }), { text: /holds only keyspaces/ });
+
+  const complete = await nameOf(source.backUp());
+  assert.match(manifestText(complete), /"format":3,/);
+  const incomplete = await nameOf(source.backUp({ keyspaces: losingOther('status') }));
+  const newest = await nameOf(source.backUpOnly(['k']));
+  assert.equal(await defaultBackupName(context), incomplete);
+  assert.equal(await defaultBackupName(context, { keyspace: 'other' }), complete);
+  assert.equal(await defaultBackupName(context, { keyspace: 'k' }), newest);
+});
+
+test('a backup saves the other keyspaces if one is lost at any step', async () => {
+  const unavailable = [{ name: 'other', shardId: 9, reason: 'No leader' }];
+  const survey = async () => ({
+    keyspaces: [await context.keyspaces.status('k', source.limit())],
+    unavailable,
+  });
+  const surveying = (service: KeyspaceService): KeyspaceService =>
+    new Proxy(service, {
+      get: (target, method) => (method === 'survey' ? survey : Reflect.get(target, method)),
+    });
+  const services = [surveying(losingOther('status')), losingOther('read'), losingOther('leases')];
+  for (const keyspaces of services) {
+    const { backup } = await source.backUp({ keyspaces });
+    assert.deepEqual([backup.keys, backup.missingKeyspaces], [2, ['other']]);
+    assert.match(manifestText(backup.name), /"format":5,/);
+  }
+  const recovered = await source.backUp({ keyspaces: surveying(source.intercepted(() => {})) });
+  assert.deepEqual([recovered.backup.keys, recovered.backup.missingKeyspaces], [3, undefined]);
+  const some = await source.backUpOnly(['typo', 'k']);
+  assert.deepEqual([some.backup.keys, some.backup.missingKeyspaces], [1, ['typo']]);
+  await assert.rejects(source.backUpOnly(['typo']), { code: 'NOT_FOUND' });
+});
+
+test('a failure of the storage does not count as a missing keyspace', async (t) => {
+  await source.backUp();
+  await source.put('key', 'changed');
+  const put = store.put.bind(store);
+  t.mock.method(store, 'put', (name: string, bytes: Uint8Array) =>
+    name.startsWith('chunks/')
+      ? Promise.reject(new MatrixError('UNAVAILABLE', 'Down'))
+      : put(name, bytes),
+  );
+  await assert.rejects(source.backUp(), { text: 'Down' });
+});
+
+test('backups count against those of the same cluster or keyspace only', async () => {
+  const ofCluster = await nameOf(source.backUp());
+  const ofBoth = await nameOf(source.backUpOnly(['k', 'other']));
+  await nameOf(source.backUpOnly(['k']));
+  const ofK = await nameOf(source.backUpOnly(['k']));
+  assert.deepEqual(await keptBy(), [ofCluster, ofBoth, ofK]);
+  const newer = await nameOf(source.backUp());
+  const ofOther = await nameOf(source.backUpOnly(['other']));
+  assert.deepEqual(await keptBy({ created: [ofOther] }), [ofCluster, ofBoth, ofK, newer, ofOther]);
+  assert.deepEqual(await keptBy(), [ofK, newer, ofOther]);
+});
+
+test('the last copy of a missing keyspace stays until there is a newer one', async () => {
+  await nameOf(source.backUp());
+  const lastCopy = await nameOf(source.backUp());
+  await nameOf(source.backUp({ keyspaces: losingOther('status') }));
+  const incomplete = await nameOf(source.backUp({ keyspaces: losingOther('status') }));
+  assert.deepEqual(await keptBy({ created: [incomplete] }), [lastCopy, incomplete]);
+  await source.remove('other');
+  const afterGivingUp = await nameOf(source.backUp());
+  for (const _ of 'ab') assert.deepEqual(await keptBy(), [lastCopy, incomplete, afterGivingUp]);
+  await source.restoreOne({ keyspace: 'other' });
+  const complete = await nameOf(source.backUp());
+  assert.deepEqual(await keptBy(), [complete]);
+});
