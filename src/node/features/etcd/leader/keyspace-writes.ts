@@ -64,7 +64,7 @@ export class KeyspaceWrites {
   }
 
   async run({ session, action }: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
-    const { shards } = this.#options;
+    const { shards, memory } = this.#options;
     if (action.case === 'txn') {
       const leader = shards.leaderAt(call);
       const write = this.#weigh(leader, session, action.value);
@@ -73,8 +73,8 @@ export class KeyspaceWrites {
     }
     while (needsTime(action) && !shards.leaderAt(call).hasAppliedOwnTerm)
       await shards.whenReadable(call, { deadline: call.deadline, wantsEngine: true }, () => {});
-    if (action.case === 'load') requireRoomToServe(shards.leaderAt(call), this.#options.memory);
     const growthBytes = indexGrowthOf(action);
+    if (action.case === 'load') requireRoomToServe(shards.leaderAt(call), memory, growthBytes);
     return await this.#proposeAlone(
       { session, action, growthBytes, copiedBytes: 0, cost: 0 },
       call,

@@ -35,9 +35,14 @@ export function needsMemory({ machine }: Leader, action: Action, growthBytes: nu
 }
 
 /** A replacement must not take the memory that the keyspace needs for its clients' writes. */
-export function requireRoomToServe(leader: Leader, memory: MemoryAdmission): void {
-  if (leader.machine.isOpen && memory.fillOf(leader) >= REPLACING_PART)
-    throw etcdError('replacementNoMemory');
+export function requireRoomToServe(
+  leader: Leader,
+  memory: MemoryAdmission,
+  growthBytes: number,
+): void {
+  if (!leader.machine.isOpen) return;
+  const fill = memory.fillOf(leader) + growthBytes / memory.limitOf(leader).bytes;
+  if (fill >= REPLACING_PART) throw etcdError('replacementNoMemory');
 }
 
 export function isShortOfMemory(leader: Leader, memory: MemoryAdmission): boolean {
