@@ -115,6 +115,21 @@ test('a keyspace is created, changed, listed and deleted', async () => {
   await fails(['keyspace', 'set', 'shop', '--retention', '0'], 1, /does not exist/);
 });
 
+test('the list shows a read-only keyspace, and a replacement until it is discarded', async () => {
+  await node.ok(['keyspace', 'create', 'shop']);
+  assert.match(await node.ok(['keyspace', 'set', 'shop', '--read-only']), /shop is read-only, and/);
+  const request = { name: 'shop', from: { source: 'a backup', revision: 7 }, replace: true };
+  await httpKeyspaceService({ endpoints: [node.url] }).create(request, soon());
+  await node.ok(['keyspace', 'set', 'shop', '--quota', '1MiB']);
+  const { out, notes } = await node.mkv(['keyspace', 'list']);
+  assert.match(out, /^shop +read-only /m);
+  assert.match(notes, /unfinished replacement with 0 keys from a backup/);
+  assert.match(await node.ok(['keyspace', 'discard', 'shop']), /discarded the replacement/);
+  assert.match(await node.ok(['keyspace', 'discard', 'shop']), /has no unfinished replacement/);
+  assert.match(await node.ok(['keyspace', 'set', 'shop', '--no-read-only']), /shop is writable/);
+  await node.ok(['keyspace', 'delete', 'shop', '--yes']);
+});
+
 test('the status and the keyspace commands name a full keyspace, and still succeed', async () => {
   await node.ok(['keyspace', 'create', 'shop', '--quota', '64KiB']);
   const body = JSON.stringify({ key: btoa('a'), value: btoa('v'.repeat(70_000)) });

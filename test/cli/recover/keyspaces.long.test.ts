@@ -31,6 +31,7 @@ import { collectReport } from '../../../src/recover/collect.ts';
 import { describePlan } from '../../../src/recover/describe-plan.ts';
 import { makePlan, type Plan, type PlanRequest } from '../../../src/recover/plan.ts';
 import { ALL, startKeyspaces } from '../../node/cluster/keyspace-cluster.ts';
+import { replacementOf } from '../../node/cluster/replacement-steps.ts';
 
 type Disks = Readonly<Record<string, MemoryState>>;
 
@@ -232,6 +233,26 @@ test('every choice of survivors gives each key a shard of its kind', async () =>
       assert.deepEqual(shards.slice(2).map(nameOf), SHARDS, what);
     }
   }
+});
+
+test('a recovery keeps a finished replacement, and discards an unfinished one', async () => {
+  const { admin, list, restart, pairs, cluster } = await start();
+  const [finished, unfinished] = [
+    replacementOf(admin, 'e', 's'),
+    replacementOf(admin, 'm', 's', 2 * FLOOR),
+  ];
+  for (const replacement of [finished, unfinished]) {
+    await replacement.begin();
+    await replacement.load(['a']);
+  }
+  await finished.open();
+  await cluster.run(2500);
+  const disks = { n2: cluster.member('n2').state.clone() };
+  await restart(disks, await recover(disks));
+  const [, m] = await list();
+  assert.deepEqual([m?.replacement, (m?.revision ?? 0) > 2 * FLOOR], [undefined, true]);
+  assert.deepEqual(await pairs({ keyspace: 'e', node: 'n2' }), ['a=s']);
+  assert.deepEqual(await pairs({ keyspace: 'm', node: 'n2' }), ['name=m']);
 });
 
 test('a recovery opens no keyspace that was closed, and skips revisions above the clock', async () => {

@@ -10,6 +10,7 @@ import { KV, Lease, Maintenance } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts
 import { toEtcdError } from '../../../src/node/features/etcd/etcd-error.ts';
 import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
+import { replacementOf } from './replacement-steps.ts';
 
 const MIB = 2 ** 20;
 /** Long keys fill an index in few commands. */
@@ -111,6 +112,23 @@ test('a follower with less memory stops a fast writer, and a small tenant contin
   await cluster.run(2000);
   await put('a', '1', { keyspace: 'small' });
   await create('new');
+});
+
+test('a replacement leaves memory for the writes of its keyspace', async () => {
+  // A tenth of the limit must exceed the step by which a page of such keys grows.
+  const { create, admin, put, status } = await start({ n1: 36, n2: 36, n3: 36 });
+  await create('k');
+  const replacement = replacementOf(admin, 'k', 's');
+  await replacement.begin();
+  const loadAll = async () => {
+    for (let at = 0; at < 36 * MIB; at += 100 * KEY_BYTES) {
+      const keyOf = (_: unknown, key: number) => `${at}/${key}`.padEnd(KEY_BYTES, 'x');
+      await replacement.load(Array.from({ length: 100 }, keyOf));
+    }
+  };
+  await assert.rejects(loadAll(), /lacks the index memory/);
+  await put('a', '1');
+  assert.deepEqual((await status()).full, []);
 });
 
 test('nodes that restart above their allowance let a tenant free the memory', async () => {

@@ -2,34 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KeyspaceSettings } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
+import { LEASE, replacementOf } from './replacement-steps.ts';
 
 const { cluster, admin, create, status, call, watch, put, pairs } = await startKeyspaces();
 const REPLICAS = ['n1', 'n2', 'n3'];
 const REJECTED = { code: 'PRECONDITION_FAILED' };
-const LEASE = { id: 7n, ttlSeconds: 4 };
-
-function replacementOf(name: string, source: string, revision = 5) {
-  const keyOf = (key: string, value: Uint8Array) => {
-    const lease = key === 'leased' ? LEASE.id : 0n;
-    return { key: utf8(key), value, createRevision: 2, modRevision: revision, version: 1, lease };
-  };
-  const request = { name, from: { source, revision }, replace: true };
-  return {
-    begin: (settings: Partial<KeyspaceSettings> = {}) =>
-      admin((service, limit) => service.create({ ...request, ...settings }, limit)),
-    load: (names: readonly string[], value = utf8(source)) => {
-      const keys = names.map((key) => keyOf(key, value));
-      const leases = names.includes('leased') ? [LEASE] : [];
-      return admin((service, limit) => service.load({ name, source, leases, keys }, limit));
-    },
-    open: () => admin((service, limit) => service.open({ name, source }, limit)),
-    discard: () => admin((service, limit) => service.discard({ name, source }, limit)),
-  };
-}
 
 test('the old content serves until the switch, which ends every watch and paged read', async () => {
   await create('k', { quotaBytes: 2 ** 24, retentionMs: 0 });
@@ -37,7 +17,7 @@ test('the old content serves until the switch, which ends every watch and paged 
   await put('a', 'old');
   const watchers = [];
   for (const node of [...REPLICAS, 'n4']) watchers.push(await watch(ALL, { node }));
-  const replacement = replacementOf('k', 's');
+  const replacement = replacementOf(admin, 'k', 's');
   await replacement.begin({ retentionMs: 60_000 });
   await replacement.load(['b', 'leased']);
   await cluster.run(5000);
@@ -79,7 +59,7 @@ test('a replacement that does not fit is rejected, and resumes with a larger quo
   const target = { keyspace: 'small' };
   await create('small', { quotaBytes: 2 ** 16 });
   await put('a', 'old', target);
-  const replacement = replacementOf('small', 's', 1e9);
+  const replacement = replacementOf(admin, 'small', 's', 1e9);
   await replacement.begin();
   await replacement.load(['b'], new Uint8Array(2 ** 16));
   const tooLarge = { ...REJECTED, message: /quota/ };
@@ -93,7 +73,10 @@ test('a replacement that does not fit is rejected, and resumes with a larger quo
 
 test('a replacement is superseded, discarded, or deleted with its keyspace', async () => {
   const target = { keyspace: 'given-up' };
-  const [first, second] = [replacementOf('given-up', '1'), replacementOf('given-up', '2')];
+  const [first, second] = [
+    replacementOf(admin, 'given-up', '1'),
+    replacementOf(admin, 'given-up', '2'),
+  ];
   assert.equal((await first.begin()).phase, 'loading');
   await first.load(['a']);
   await first.open();

@@ -20,6 +20,7 @@ import { contentOf, engineReader, stampOf } from '../../kv/testing/machine-harne
 import { encodeKeyspaceCommand } from './commands.ts';
 import type { Content } from './content.ts';
 import { KeyspaceMachine } from './keyspace-machine.ts';
+import { spilledRanges } from './records.ts';
 
 type Action = KeyspaceCommandInit['action'];
 
@@ -199,6 +200,38 @@ test('a restart between the trims of one revision changes neither usage nor reco
     contents.push({ seen, records: await contentOf(engine) });
   }
   assert.deepEqual(contents[1], contents[0]);
+});
+
+test('a restart ignores the records that were spilled after an unflushed switch', async () => {
+  const machine = new KeyspaceMachine(7, { now: () => 0 });
+  const engine = new MemoryEngine();
+  const batch = new OverlayBatch(engine);
+  const apply = (action: Action) =>
+    finish(
+      machine.apply(
+        { term: 1, index: 1 },
+        encodeKeyspaceCommand({ action, isSliced: true }),
+        batch,
+      ),
+    );
+  const request = { case: 'requestPut', value: { key: utf8('a'), value: utf8('v') } } as const;
+  apply({ case: 'create', value: { id: 1n, quotaBytes: 100_000 } });
+  apply({ case: 'replace', value: { source: 'discarded', revision: 1e9 } });
+  machine.flush(batch);
+  apply({ case: 'discard', value: 'discarded' });
+  while (machine.spare !== undefined) apply({ case: 'purgeSpare', value: {} });
+  apply({ case: 'replace', value: { source: 's', revision: 1 } });
+  apply({ case: 'open', value: 's' });
+  apply({ case: 'txn', value: TxnRequest.encode({ success: [{ request }] }) });
+  machine.spill(batch);
+  await engine.write(batch.operations());
+  const reader = engineReader(engine);
+  await machine.load(reader);
+  assert.deepEqual([machine.state.spare?.source, machine.counters.sizeBytes], ['discarded', 0]);
+  const spilled = await Promise.all(
+    spilledRanges(7, machine.state).map((range) => reader.list(range)),
+  );
+  assert.equal(spilled.flat().length, 2);
 });
 
 test('a malformed transaction is a result, but a failed read is not', async () => {
