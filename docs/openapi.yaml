@@ -1744,7 +1744,7 @@ paths:
       description: |
         The body is a list of leases and a list of keys, encoded as they are read: at most 2,000 in all, with 3 MiB of keys and values,
         or 10 MiB for a single key.
-        A key is skipped if it exists, or if its lease was not loaded. The request is idempotent, and exempt from the quota.
+        A key is skipped if it exists, or if its lease was not loaded. The request is idempotent. Only a replacement is subject to the quota.
       requestBody:
         required: true
         content:
@@ -1765,6 +1765,7 @@ paths:
       operationId: discardKeyspace
       x-permission: admin
       summary: Deletes a keyspace only if it is still loading from this source. Needs cluster version 12
+      description: If an open keyspace has a replacement from this source, it deletes only that, and a repeated request gets 412.
       responses:
         '204': { description: The deletion has begun. The request is idempotent. }
         '401': { $ref: '#/components/responses/Unauthenticated' }
@@ -1781,6 +1782,7 @@ paths:
       operationId: openKeyspace
       x-permission: admin
       summary: Opens a loaded keyspace to clients, and starts the TTLs of its leases
+      description: If an open keyspace has a replacement from this source, it switches to that, or responds with 412 if it does not fit.
       responses:
         '204': { description: The keyspace is open. The request is idempotent. }
         '401': { $ref: '#/components/responses/Unauthenticated' }

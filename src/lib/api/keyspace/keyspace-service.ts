@@ -66,8 +66,8 @@ export interface KeyspaceCreation extends Partial<KeyspaceSettings> {
    *   only after all loads, and let only one caller use a source at a time.
    * - The settings of the last such call apply from the switch on. All others stay, as do the id,
    *   the shard and `readOnly`.
-   * - It fails with UNAVAILABLE if the purge of a replaced or discarded content takes more than half
-   *   the timeout. Call it again.
+   * - It fails with UNAVAILABLE if the purge of a replaced or discarded content takes more than
+   *   half the timeout. Call it again.
    */
   readonly replace?: boolean;
 }
@@ -139,8 +139,8 @@ export interface KeyspaceService {
   leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]>;
   /**
    * Idempotent. A key whose lease was not loaded before or with it is skipped, because that lease
-   * has ended. An import is exempt from the quota. A replacement fails with PRECONDITION_FAILED once
-   * it exceeds the quota or the index limit, or if the nodes lack the memory for it.
+   * has ended. An import is exempt from the quota. A replacement fails with PRECONDITION_FAILED
+   * once it exceeds the quota or the index limit, or if the nodes lack the memory for it.
    */
   load(
     request: KeyspaceContent & { readonly name: string; readonly source: string },

@@ -49,7 +49,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       permission: 'monitor',
       summary: 'Lists the keyspaces of the etcd API: ?partial=',
       query: ['partial'],
-      // An older mkv would take a partial list for a complete one, and leave keyspaces out of a backup.
+      // Only on request, or an older mkv would silently leave keyspaces out of a backup.
       handle: async ({ query, context }) =>
         jsonResponse(
           query.flag('partial')

@@ -332,7 +332,7 @@ function fullnessOf(
   return { full, indexBytes, indexLimitBytes: indexBytesMax(quotaBytes) };
 }
 
-/** A default limit is stored as 0, so that the replicas of an earlier release have the same state. */
+/** A default limit is stored as 0, so that replicas of an earlier release have the same state. */
 function storedSettingsOf(changes: KeyspaceChanges): StoredSettings {
   const { quotaBytes, retentionMs, readOnly, maxRequestBytes, maxTxnOps } = changes;
   const raised = raisedLimitsOf(changes);
