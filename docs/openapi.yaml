@@ -1765,7 +1765,7 @@ paths:
       operationId: discardKeyspace
       x-permission: admin
       summary: Deletes a keyspace only if it is still loading from this source. Needs cluster version 12
-      description: If an open keyspace has a replacement from this source, it deletes only that, and a repeated request gets 412.
+      description: If an open keyspace has a replacement from this source, it deletes only that.
       responses:
         '204': { description: The deletion has begun. The request is idempotent. }
         '401': { $ref: '#/components/responses/Unauthenticated' }

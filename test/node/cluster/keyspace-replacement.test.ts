@@ -83,9 +83,12 @@ test('a replacement is superseded, discarded, or deleted with its keyspace', asy
   await second.begin();
   await second.load(['b', 'leased']);
   assert.deepEqual((await first.begin()).replacement, { source: '1', keys: 0, leases: 0 });
-  for (const step of [() => second.load(['c']), second.open, second.discard])
+  for (const step of [() => second.load(['c']), second.open])
     await assert.rejects(step(), REJECTED);
   await first.discard();
+  await first.discard();
+  // The keyspace has this source from its import.
+  await assert.rejects(first.open(), REJECTED);
   assert.equal((await status('given-up')).replacement, undefined);
   assert.deepEqual(await pairs(target), ['a=1']);
 

@@ -149,7 +149,7 @@ export interface KeyspaceService {
   /**
    * Begins to delete a keyspace that is loading from this source. Fails with PRECONDITION_FAILED if
    * it is open or has another source. Idempotent. If an open keyspace has a replacement from this
-   * source, it deletes only that, and a repeated call fails.
+   * source, it deletes only that.
    */
   discard(
     request: { readonly name: string; readonly source: string },
