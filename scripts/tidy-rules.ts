@@ -284,6 +284,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/features/etcd/select-keyspace.ts',
     'node/server/routes/input/batch-json.ts',
     'node/core/storage/buffer-garbage.ts',
+    'lib/telemetry/metric-table.ts',
     'lib/telemetry/signals.ts',
     'lib/telemetry/standard-streams.ts',
     'lib/tls',

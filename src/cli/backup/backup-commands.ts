@@ -2,7 +2,12 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { PAUSE_MS_MAX } from '../../lib/backup/api/snapshot-service.ts';
-import { parseDuration, parseSize } from '../../lib/kernel/quantity.ts';
+import {
+  type HostPort,
+  parseDuration,
+  parseHostPort,
+  parseSize,
+} from '../../lib/kernel/quantity.ts';
 import type { CommandContext } from '../command-context.ts';
 import {
   addLocation,
@@ -19,7 +24,7 @@ const RATE_BYTES_MIN = 10_000;
 export function addBackupCommands(program: Command, context: CommandContext): void {
   const backup = program
     .command('backup')
-    .description('create, list, verify, prune and delete backups')
+    .description('create, list, verify, prune and delete backups, and follow changes')
     .addHelpText('after', HELP);
   addLocation(backup.command('create'))
     .description('back up a running cluster at one consistent moment, or some of its keyspaces')
@@ -27,11 +32,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .addOption(
       keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
     )
-    .addOption(
-      new Option('--rate <size>', 'bytes read from the cluster per second, or unlimited')
-        .argParser(parseRate)
-        .default(50_000_000, '50MB'),
-    )
+    .addOption(rateOption('bytes read from the cluster per second, or unlimited'))
     .addOption(
       new Option('--pause-max <time>', 'longest time for which writes may wait')
         .argParser(parsePause)
@@ -48,8 +49,33 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       const { runCreate } = await import('./run-create.ts');
       await runCreate(optionsOf(command), context);
     });
+  addLocation(backup.command('follow'))
+    .description('save the changes of keyspaces continuously, for a restore to any moment')
+    .addOption(keyspacesOption('follow only this keyspace'))
+    .addOption(
+      keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
+    )
+    .addOption(
+      new Option('--full-every <time>', 'take a full backup of each keyspace this often')
+        .argParser(parseInterval)
+        .default(24 * 3_600_000, '24h'),
+    )
+    .addOption(
+      keepOption('prune all but this many full backups of each keyspace, with their changes'),
+    )
+    .addOption(rateOption('bytes that each full backup reads per second, or unlimited'))
+    .addOption(
+      new Option('--metrics-listen <host:port>', 'serve Prometheus metrics at /metrics').argParser(
+        parseAddress,
+      ),
+    )
+    .addHelpText('after', FOLLOW_HELP)
+    .action(async (_location: string, _options: unknown, command: Command) => {
+      const { runFollow } = await import('./run-follow.ts');
+      await runFollow(optionsOf(command), context);
+    });
   addLocation(backup.command('list'))
-    .description('list the backups in a location, oldest first')
+    .description('list the backups in a location, oldest first, and the periods that changes cover')
     .addHelpText('after', LIST_HELP)
     .action(async (_location: string, _options: unknown, command: Command) => {
       const { runList } = await import('./run-list.ts');
@@ -97,8 +123,8 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
 
 const HELP = `
 A location is a directory or s3://BUCKET[/PREFIX]. S3 uses AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY,
-AWS_REGION, AWS_ENDPOINT_URL_S3 and AWS_CA_BUNDLE, or an AWS profile or role. Only \`create\` needs a
-cluster. \`mkv restore\` brings the data back.
+AWS_REGION, AWS_ENDPOINT_URL_S3 and AWS_CA_BUNDLE, or an AWS profile or role. Only \`create\` and
+\`follow\` need a cluster. \`mkv restore\` brings the data back.
 
 Examples:
   mkv backup create /var/backups/matrixkv
@@ -123,6 +149,16 @@ Examples:
   mkv backup create s3://backups/prod --key-file backup.key --keep 14
   mkv backup create s3://backups/prod --s3-endpoint https://s3.example.com --rate unlimited`;
 
+const FOLLOW_HELP = `
+It takes a full backup of each keyspace, and then adds the changes every few seconds, until SIGTERM
+or Ctrl-C. After a restart it continues where the location ends. \`mkv restore --keyspace NAME --at\`
+returns a keyspace to any covered moment. With authentication, it needs the permission for each
+keyspace, and without --keyspace also monitor.
+
+Examples:
+  mkv backup follow /var/backups/matrixkv --keep 7 --metrics-listen 127.0.0.1:9090
+  mkv backup follow s3://backups/tenant-a --keyspace tenant-a --key-file backup.key`;
+
 const LIST_HELP = `
 It needs no cluster and no key, and does not check the data: \`mkv backup verify\` does.
 
@@ -132,6 +168,7 @@ Examples:
 
 const VERIFY_HELP = `
 It checks the hash of every chunk, the order of the keys and their number, without a cluster.
+After a backup of single keyspaces, it also checks their changes up to the next backup.
 
 Exit codes: 0 intact, 1 no such backup, 5 corrupt or incomplete.
 
@@ -160,6 +197,22 @@ function keyspacesOption(description: string): Option {
   return new Option('--keyspace <name>', `${description} (repeatable)`).argParser(
     (name: string, earlier: readonly string[] = []) => [...earlier, name],
   );
+}
+
+function rateOption(description: string): Option {
+  return new Option('--rate <size>', description).argParser(parseRate).default(50_000_000, '50MB');
+}
+
+function parseInterval(text: string): number {
+  const milliseconds = parseDuration(text);
+  if (milliseconds !== undefined && milliseconds >= 10_000) return milliseconds;
+  throw new InvalidArgumentError('Use a duration of at least 10s, such as 6h.');
+}
+
+function parseAddress(text: string): HostPort {
+  const address = parseHostPort(text);
+  if (address !== undefined) return address;
+  throw new InvalidArgumentError('Use a host and a port, such as 0.0.0.0:9090.');
 }
 
 function parseGrace(text: string): number {

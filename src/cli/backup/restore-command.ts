@@ -1,6 +1,7 @@
 // Defines `mkv restore`. Its code is loaded on demand.
 
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
 import { type CommandContext, parseInteger } from '../command-context.ts';
 import {
   addLocation,
@@ -38,6 +39,19 @@ export function addRestoreCommand(program: Command, context: CommandContext): vo
       ]),
     )
     .option('--as <name>', 'with --keyspace, give it another name')
+    .option('--replace', 'with --keyspace, replace the content of the keyspace if it exists')
+    .addOption(
+      new Option(
+        '--at <time>',
+        'with --keyspace, return to this RFC 3339 time, or to `latest`',
+      ).argParser(parseAt),
+    )
+    .addOption(
+      new Option('--at-revision <n>', 'with --keyspace, return to this revision')
+        .argParser(parseInteger({ min: 1, max: Number.MAX_SAFE_INTEGER }))
+        .conflicts('at'),
+    )
+    .option('--restore-id <id>', 'with --keyspace, treat all runs with this id as one restore')
     .addOption(
       new Option('--dry-run', 'show what would be restored, and change nothing').conflicts(
         'resultFile',
@@ -59,7 +73,11 @@ complete. After an interruption, the same command resumes. It needs the permissi
 With --prefix, the cluster keeps serving. The needed data is verified first. Keys that exist are kept
 unless you pass --overwrite, and no key is deleted. It needs write on the prefix.
 
-With --keyspace, the cluster keeps serving, and must have no keyspace of that name. It needs admin.
+With --keyspace, the cluster keeps serving, and must have no keyspace of that name unless you pass
+--replace. The old content then serves until the restore is complete. It needs admin.
+
+--at and --at-revision need the changes that \`mkv backup follow\` saves. --at includes no change after
+the time, and may lack the last ones before it. \`mkv backup list\` shows the covered periods.
 
 --dry-run lists the keys that --prefix would create, and those with another value that it would keep
 or overwrite. Without --prefix, it checks that the cluster can take the backup.
@@ -72,4 +90,18 @@ Examples:
   mkv restore s3://backups/prod --key-file backup.key -e new-node0:8080
   mkv restore /var/backups/matrixkv --prefix user: --backup NAME        undo a wrong delete
   mkv restore /var/backups/matrixkv --prefix user: --overwrite --dry-run
-  mkv restore /var/backups/matrixkv --keyspace default --as yesterday`;
+  mkv restore /var/backups/matrixkv --keyspace default --as yesterday
+  mkv restore /var/backups/matrixkv --keyspace default --replace --at 2027-01-03T12:30:00Z`;
+
+/** A time without a zone would depend on the machine. */
+function parseAt(text: string): number | 'latest' {
+  if (text === 'latest') return text;
+  const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/i.exec(text)?.[1];
+  const [time, midnight] = [parseTime(text), parseTime(day ?? '')];
+  // The parser moves February 30 to March.
+  if (time !== undefined && midnight !== undefined && formatTime(midnight).slice(0, 10) === day)
+    return time;
+  throw new InvalidArgumentError(
+    'Use a time with a zone, such as 2027-01-03T12:30:00Z, or latest.',
+  );
+}

@@ -2,7 +2,10 @@
 
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { BackupError } from '../../lib/backup/backup-error.ts';
+import type { WantedMoment } from '../../lib/backup/continuous/find-moment.ts';
+import type { Import } from '../../lib/backup/restore/keyspace-import.ts';
 import { restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
+import { formatTime } from '../../lib/kernel/clock.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { warnAfterImport } from '../keyspace/full-warning.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
@@ -17,6 +20,10 @@ interface KeyspaceOptions extends StorageOptions {
   readonly keyspace: string;
   readonly as?: string;
   readonly backup?: string;
+  readonly at?: number | 'latest';
+  readonly atRevision?: number;
+  readonly replace?: boolean;
+  readonly restoreId?: string;
   readonly skipIfRestored?: boolean;
   readonly dryRun?: boolean;
 }
@@ -29,25 +36,27 @@ export async function restoreOneKeyspace(
   const as = checkKeyspaceName(options.as ?? keyspace);
   const target = await endpointsOf(options, context);
   const result = await withStorage({ options, context, label: 'Restoring' }, (session) => {
-    let begun: string | undefined;
+    let begun: Import | undefined;
     return restoreKeyspace({
       ...session,
       keyspaces: httpKeyspaceService(target, session.clock),
       keyspace,
       as,
       name: options.backup,
+      moment: momentOf(options),
+      replace: options.replace === true,
+      restoreId: options.restoreId,
       preferredClusterId: () => liveClusterId(options, context),
       target: target.endpoints.toSorted().join(),
       skipIfRestored: options.skipIfRestored === true,
       dryRun: options.dryRun === true,
-      onBegin: (backup) => {
-        begun = backup;
+      onBegin: (job) => {
+        begun = job;
       },
     }).catch((error: unknown) => {
       // The message of a BackupError already says how to go on.
       if (begun === undefined || error instanceof BackupError) throw error;
-      const advice = `The restore is incomplete: run the command again with --backup ${begun} to resume it`;
-      throw afterChanges(toCliError(error, session.signal), advice);
+      throw afterChanges(toCliError(error, session.signal), resumeAdvice(begun));
     });
   });
   if (options.dryRun !== true) {
@@ -55,14 +64,36 @@ export async function restoreOneKeyspace(
     await warnAfterImport(service.status(as, limit()), context.terminal);
   }
   const { backup, ...figures } = result;
+  const at = result.at === undefined ? undefined : formatTime(result.at);
   if (options.output === 'json') {
-    printJson(context.terminal, { ...backupToJson(backup), ...figures, dryRun: options.dryRun });
+    printJson(context.terminal, {
+      ...backupToJson(backup),
+      ...figures,
+      at,
+      dryRun: options.dryRun,
+    });
   } else {
     const restored = options.dryRun === true ? 'Would restore' : 'Restored';
     const verb = result.outcome === 'already-restored' ? 'Already restored' : restored;
-    const subject = `keyspace ${keyspace}${as === keyspace ? '' : ` as ${as}`}`;
+    const subject = `keyspace ${keyspace}${as === keyspace ? '' : ` as ${as}`}${result.isReplacement ? ' in place' : ''}`;
+    const changes = momentOf(options) === undefined ? '' : ' and its changes';
     const content = describeKeyspace(result.keyspace);
-    context.terminal.out(`${verb} ${subject} from backup ${backup.name}: ${content}\n`);
+    context.terminal.out(
+      `${verb} ${subject} from backup ${backup.name}${changes}: ${content}${at === undefined ? '' : `, as of ${at}`}\n`,
+    );
   }
   return result;
+}
+
+function momentOf({ at, atRevision }: KeyspaceOptions): WantedMoment | undefined {
+  if (atRevision !== undefined) return { revision: atRevision };
+  return typeof at === 'number' ? { at } : at;
+}
+
+function resumeAdvice({ backup, revision, isReplacement }: Import): string {
+  const flags = `--backup ${backup.name}${revision === undefined ? '' : ` --at-revision ${revision}`}`;
+  const state = isReplacement
+    ? ', and the keyspace serves its old content until the last step'
+    : '';
+  return `The restore is incomplete${state}: run the command again with ${flags} to resume it`;
 }

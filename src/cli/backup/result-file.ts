@@ -19,6 +19,8 @@ export interface CommandResult {
   readonly uploadedBytes?: number;
   readonly pauseMs?: number;
   readonly outcome?: RestoreResult['outcome'];
+  /** What a restore of one keyspace has restored. */
+  readonly keyspace?: { readonly revision: number; readonly keys: number };
 }
 
 export async function withResultFile<Result extends CommandResult>(
@@ -36,13 +38,15 @@ export async function withResultFile<Result extends CommandResult>(
     throw error;
   }
   const { name, backupId, takenAt, keys, sizeBytes, missingKeyspaces: names } = result.backup;
-  const { uploadedBytes, pauseMs, outcome } = result;
+  const { uploadedBytes, pauseMs, outcome, keyspace } = result;
   const summary = { name, backupId, takenAt: formatTime(takenAt), keys, sizeBytes };
-  const missing = names && {
-    missing: names.length,
-    missingKeyspaces: names.slice(0, MISSING_NAMES_MAX),
-  };
-  const json = { ...summary, uploadedBytes, pauseMs, outcome, ...missing };
+  const missing = names &&
+    keyspace === undefined && {
+      missing: names.length,
+      missingKeyspaces: names.slice(0, MISSING_NAMES_MAX),
+    };
+  const restored = keyspace && { revision: keyspace.revision, restoredKeys: keyspace.keys };
+  const json = { ...summary, uploadedBytes, pauseMs, outcome, ...restored, ...missing };
   await write(path, `${JSON.stringify(json)}\n`);
   return result;
 }

@@ -43,7 +43,10 @@ export function printPruned(
 ): void {
   const [deleted, kept] = result.isDryRun === true ? ['Would delete', 'keep'] : ['Deleted', 'kept'];
   for (const { name } of result.deleted) terminal.out(`${deleted} backup ${name}\n`);
-  const chunks = `${counted(result.deletedChunks, 'chunk')} (${formatSize(result.freedBytes)})`;
+  const segments = result.deletedSegments
+    ? `, with ${counted(result.deletedSegments, 'segment')} of changes`
+    : '';
+  const chunks = `${counted(result.deletedChunks, 'chunk')}${segments} (${formatSize(result.freedBytes)})`;
   const backups = counted(result.deleted.length, 'backup');
   terminal.out(
     `${deleted} ${backups} and ${chunks}, and ${kept} ${counted(result.kept.length, 'backup')}\n`,

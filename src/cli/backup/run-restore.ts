@@ -27,17 +27,26 @@ interface RestoreOptions extends StorageOptions {
   readonly skipIfRestored?: boolean;
   readonly prefix?: string;
   readonly keyspace?: string;
-  readonly as?: string;
   readonly overwrite?: boolean;
   readonly dryRun?: boolean;
   readonly resultFile?: string;
 }
 
+const KEYSPACE_FLAGS = {
+  as: '--as',
+  at: '--at',
+  atRevision: '--at-revision',
+  replace: '--replace',
+  restoreId: '--restore-id',
+};
+
 export async function runRestore(options: RestoreOptions, context: CommandContext): Promise<void> {
   const { prefix, keyspace } = options;
   await withResultFile(options.resultFile, async () => {
     if (keyspace !== undefined) return await restoreOneKeyspace({ ...options, keyspace }, context);
-    if (options.as !== undefined) throw new CliError('usage', '--as needs --keyspace');
+    for (const [option, flag] of Object.entries(KEYSPACE_FLAGS)) {
+      if (option in options) throw new CliError('usage', `${flag} needs --keyspace`);
+    }
     if (prefix === '' && options.overwrite === true) {
       throw new CliError('usage', 'The prefix is empty, so --overwrite would replace every key');
     }

@@ -37,7 +37,10 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
     for (const backup of intact) {
       terminal.out(`Backup ${backup.name} is intact: ${describeContent(backup)}\n`);
       for (const keyspace of backup.keyspaceContents ?? []) {
-        terminal.out(`  Keyspace ${keyspace.name}: ${describeKeyspace(keyspace)}\n`);
+        const changes = keyspace.changes
+          ? `, and its changes up to ${keyspace.changes.lastRevision}`
+          : '';
+        terminal.out(`  Keyspace ${keyspace.name}: ${describeKeyspace(keyspace)}${changes}\n`);
       }
     }
     for (const { name, error } of failed) terminal.out(`Backup ${name} FAILED: ${error.text}\n`);

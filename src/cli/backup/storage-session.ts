@@ -28,8 +28,8 @@ export interface StorageSession extends BackupContext {
 export interface Invocation {
   readonly options: StorageOptions;
   readonly context: CommandContext;
-  /** The activity, for the progress display. */
-  readonly label: string;
+  /** The activity, for the progress display. A command without an end has neither. */
+  readonly label?: string;
   /** Whether the command creates a directory that is missing. */
   readonly creates?: boolean;
 }
@@ -48,7 +48,8 @@ export async function withStorage<Value>(
   const interrupts = listenForInterrupts(process, () => clock.now());
   const forced = Promise.withResolvers<never>();
   interrupts.force.addEventListener('abort', () => forced.reject(interrupts.force.reason));
-  using progress = new Progress(context.terminal, { label, unit: 'bytes' });
+  using progress = new Progress(context.terminal, { label: label ?? '', unit: 'bytes' });
+  if (label === undefined) progress.stop();
   const onProgress = reportTo(progress, clock);
   const parts = { clock, random: context.random, signal: interrupts.stop, progress, onProgress };
   let store: ObjectStore | undefined;

@@ -12,12 +12,17 @@ export interface BackupList {
   readonly unreadable: readonly UnreadableBackup[];
 }
 
-export function listBackups(storage: Storage): Promise<BackupList> {
+/** A manifest never changes, so those of `known` are not read again. */
+export function listBackups(
+  storage: Storage,
+  known: readonly BackupSummary[] = [],
+): Promise<BackupList> {
+  const byName = new Map(known.map((backup) => [backup.name, backup]));
   return cancellable(storage.signal, async () => {
     const backups: BackupSummary[] = [];
     const unreadable: UnreadableBackup[] = [];
     for (const name of await listBackupNames(storage)) {
-      const result = await readSummary(storage, name).catch(asResult);
+      const result = byName.get(name) ?? (await readSummary(storage, name).catch(asResult));
       if (!(result instanceof BackupError)) backups.push(result);
       // A missing manifest was pruned after the listing.
       else if (result.reason !== 'missing') unreadable.push({ name, error: result });

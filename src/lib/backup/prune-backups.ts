@@ -3,6 +3,7 @@
 
 import { MatrixError } from '../kernel/errors.ts';
 import type { BackupContext } from './context.ts';
+import { obsoleteSegments } from './continuous/obsolete-segments.ts';
 import { CHUNKS, chunkIdOf, MANIFESTS, manifestObject } from './format/object-names.ts';
 import { sizeOf } from './location/chunks.ts';
 import { LOCK_EXPIRY_MS, type LockSurvey } from './location/lock.ts';
@@ -30,6 +31,8 @@ export type PruneOptions = BackupContext &
 
 export interface PruneResult extends Pick<Selection, 'kept' | 'deleted' | 'unreadable'> {
   readonly deletedChunks: number;
+  /** Of changes. Absent if there were none to delete. */
+  readonly deletedSegments?: number;
   readonly freedBytes: number;
   /** Why no chunk was deleted, as a message. During a backup, no manifest is deleted either. */
   readonly chunksKeptBecause: string | undefined;
@@ -71,8 +74,8 @@ async function prune(options: PruneOptions, locked: Locked): Promise<PruneResult
   let chunksKeptBecause = reasonToKeepChunks(unreadable, conflict);
   let garbage =
     chunksKeptBecause === undefined ? await findGarbage(options, { selection, now, graceMs }) : [];
+  const known = new Set(namesOf([...kept, ...deleted, ...unreadable]));
   if (options.isDryRun !== true && conflict === undefined) {
-    const known = new Set(namesOf([...kept, ...deleted, ...unreadable]));
     const { holds } = await deleter.lock.survey(now);
     // The selection takes time, and a reader may have begun meanwhile.
     if (holds.some(({ backup }) => namesOf(deleted).includes(backup))) {
@@ -84,8 +87,16 @@ async function prune(options: PruneOptions, locked: Locked): Promise<PruneResult
     await deleter.delete(namesOf(garbage), known);
   }
   const deletedChunks = garbage.filter(({ name }) => chunkIdOf(name) !== undefined).length;
-  const freedBytes = sizeOf(garbage);
-  return { kept, deleted, unreadable, deletedChunks, freedBytes, chunksKeptBecause };
+  let [deletedSegments, freedBytes] = [0, sizeOf(garbage)];
+  if (chunksKeptBecause === undefined) {
+    for await (const segments of obsoleteSegments(options, { kept, now })) {
+      if (options.isDryRun !== true) await deleter.delete(namesOf(segments), known);
+      deletedSegments += segments.length;
+      freedBytes += sizeOf(segments);
+    }
+  }
+  const counts = { deletedChunks, ...(deletedSegments > 0 && { deletedSegments }), freedBytes };
+  return { kept, deleted, unreadable, ...counts, chunksKeptBecause };
 }
 
 async function checkRetention(options: PruneOptions): Promise<void> {

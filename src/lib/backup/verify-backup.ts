@@ -1,12 +1,15 @@
 // Checks everything that a restore would read, without a cluster.
 
 import { withAdvice } from './backup-error.ts';
+import { basesOf } from './continuous/periods.ts';
+import { type VerifiedChanges, verifyChanges } from './continuous/verify-changes.ts';
 import {
   type BackupSummary,
   chunksOf,
   type KeyspaceSummary,
   summarizeKeyspace,
 } from './format/manifest.ts';
+import { listBackups } from './list-backups.ts';
 import { checkPresent, verifyChunks } from './location/chunks.ts';
 import { withHeldBackup } from './location/held-backup.ts';
 import type { BackupChoice } from './location/manifests.ts';
@@ -17,7 +20,7 @@ const REPAIR_ADVICE =
 
 export interface VerifiedBackup extends BackupSummary {
   /** Absent if it has no keyspaces. */
-  readonly keyspaceContents?: readonly KeyspaceSummary[];
+  readonly keyspaceContents?: readonly (KeyspaceSummary & { readonly changes?: VerifiedChanges })[];
 }
 
 /** Throws BackupError at the first missing or corrupt object. */
@@ -28,8 +31,26 @@ export function verifyBackup(options: BackupChoice): Promise<VerifiedBackup> {
       await checkPresent(options, chunks)
         .then(() => verifyChunks(options, chunks))
         .catch(withAdvice(`Backup ${manifest.summary.name} cannot be restored. ${REPAIR_ADVICE}`));
-      const keyspaceContents = manifest.keyspaces.map(summarizeKeyspace);
+      const changes = await verifyFollowingChanges(options, manifest.summary);
+      const keyspaceContents = manifest.keyspaces.map((keyspace) => {
+        const own = changes.get(keyspace.name);
+        return { ...summarizeKeyspace(keyspace), ...(own && { changes: own }) };
+      });
       return { ...manifest.summary, ...(keyspaceContents.length > 0 && { keyspaceContents }) };
     }),
   );
+}
+
+async function verifyFollowingChanges(
+  options: BackupChoice,
+  { name, onlyKeyspaces = [] }: BackupSummary,
+): Promise<ReadonlyMap<string, VerifiedChanges | undefined>> {
+  const changes = new Map<string, VerifiedChanges | undefined>();
+  if (onlyKeyspaces.length === 0) return changes;
+  const bases = basesOf((await listBackups(options)).backups);
+  for (const base of onlyKeyspaces) {
+    const advice = `Backup ${name} itself is intact, but not every moment after it can be restored. Run \`mkv backup create --keyspace ${base.name}\`, from which later ones can`;
+    changes.set(base.name, await verifyChanges(options, { base, bases }).catch(withAdvice(advice)));
+  }
+  return changes;
 }

@@ -34,6 +34,7 @@ export function chunkIdFor(content: Uint8Array, key: BackupKey | undefined): str
   return key?.chunkId(content) ?? createHash('sha256').update(content).digest('hex');
 }
 
+/** Compresses the content, and binds it to `id` if it is encrypted. Segments use it too. */
 export function encodeChunk(
   content: Uint8Array,
   options: { readonly id: string; readonly key: BackupKey | undefined; readonly random: Random },
@@ -44,22 +45,26 @@ export function encodeChunk(
   return key.chunks.encrypt(frame, { associatedData: utf8(id), random });
 }
 
+/** Returns the compressed content. Throws DecodeError. */
+export function unsealFrame(
+  stored: Uint8Array,
+  { id, key }: { readonly id: string; readonly key: BackupKey | undefined },
+): Uint8Array {
+  const frame =
+    key === undefined
+      ? checkedFrame(stored)
+      : key.chunks.decrypt(stored, { associatedData: utf8(id) });
+  if (frame !== undefined) return frame;
+  throw new DecodeError(`its ${key === undefined ? 'checksum' : 'authentication tag'} is wrong`);
+}
+
 /** Returns the encoded entries, if they are exactly those that `chunk` describes. */
 export function decodeChunk(
   stored: Uint8Array,
   { chunk, key }: { readonly chunk: ExpectedChunk; readonly key: BackupKey | undefined },
 ): Uint8Array {
   try {
-    const frame =
-      key === undefined
-        ? checkedFrame(stored)
-        : key.chunks.decrypt(stored, { associatedData: utf8(chunk.id) });
-    if (frame === undefined) {
-      throw new DecodeError(
-        `its ${key === undefined ? 'checksum' : 'authentication tag'} is wrong`,
-      );
-    }
-    const content = decompress(frame, chunk.sizeBytes);
+    const content = decompress(unsealFrame(stored, { id: chunk.id, key }), chunk.sizeBytes);
     if (chunkIdFor(content, key) !== chunk.id) {
       throw new DecodeError('its content does not match its name');
     }

@@ -1,5 +1,7 @@
 // The names of the objects in a location. Anything with another name is not ours.
 
+import type { ChangePosition } from '../../api/keyspace/change-service.ts';
+import { isKeyspaceName } from '../../api/keyspace/keyspace-name.ts';
 import { assert } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { formatTime } from '../../kernel/clock.ts';
@@ -7,6 +9,7 @@ import { generateBytes, type Random } from '../../kernel/random.ts';
 
 export const MANIFESTS = 'backups/';
 export const CHUNKS = 'chunks/';
+export const CHANGES = 'changes/';
 export const LOCKS = 'locks/';
 
 export interface LockName {
@@ -16,6 +19,25 @@ export interface LockName {
   readonly backup?: string;
 }
 
+/** One keyspace, from its creation to its deletion. */
+export interface History {
+  readonly name: string;
+  readonly historyId: string;
+}
+
+export interface SegmentName extends History {
+  readonly from: ChangePosition;
+  /** Exclusive. */
+  readonly to: ChangePosition;
+  /** The times of its first and last mark. */
+  readonly firstAt: number;
+  readonly lastAt: number;
+  /** Separates the segments of two followers. */
+  readonly id: string;
+}
+
+const SEGMENT =
+  /^changes\/([^/]+)\/([0-9a-f]{16})\/(\d+\.\d+-\d+\.\d+-\d{1,14}-\d{1,14})-([0-9a-f]{8})$/;
 const BACKUP_NAME = /^\d{8}T\d{6}\.\d{3}Z-[0-9a-f]{8}$/;
 const DIGEST = /^[0-9a-f]{64}$/;
 const LOCK = /^locks\/(?<kind>[a-z]+)-(?:(?<backup>.+)-)?[0-9a-f]{16}$/;
@@ -42,6 +64,41 @@ export function manifestObject(name: string): string {
 export function chunkObject(id: string): string {
   assert(isChunkId(id), () => `${JSON.stringify(id)} is not a chunk id`);
   return `${CHUNKS}${id.slice(0, 2)}/${id}`;
+}
+
+export function historyPrefix({ name, historyId }: History): string {
+  return `${CHANGES}${name}/${historyId}/`;
+}
+
+export function newSegmentId(random: Random): string {
+  return toHex(generateBytes(random, 4));
+}
+
+/** Names sort by their first revision, so a listing in order misses only the newest segments. */
+export function segmentObject(segment: SegmentName): string {
+  const { from, to, firstAt, lastAt, id } = segment;
+  const positions = [from, to].map(
+    ({ revision, subRevision }) => `${String(revision).padStart(16, '0')}.${subRevision}`,
+  );
+  return `${historyPrefix(segment)}${[...positions, firstAt, lastAt, id].join('-')}`;
+}
+
+export function segmentNameOf(object: string): SegmentName | undefined {
+  const [, name = '', historyId = '', numbers = '', id = ''] = SEGMENT.exec(object) ?? [];
+  const [
+    revision = 0,
+    subRevision = 0,
+    toRevision = 0,
+    toSubRevision = 0,
+    firstAt = 0,
+    lastAt = 0,
+  ] = numbers.split(/[.-]/).map(Number);
+  const [from, to] = [
+    { revision, subRevision },
+    { revision: toRevision, subRevision: toSubRevision },
+  ];
+  const segment = { name, historyId, from, to, firstAt, lastAt, id };
+  return isKeyspaceName(name) && segmentObject(segment) === object ? segment : undefined;
 }
 
 export function newLockId(random: Random): string {
@@ -78,5 +135,7 @@ export function lockNameOf(object: string): LockName | undefined {
 export function isTemporaryObject(object: string): boolean {
   const target = object.replace(TEMPORARY_SUFFIX, '');
   if (target === object) return false;
-  return (backupNameOf(target) ?? chunkIdOf(target) ?? lockNameOf(target)) !== undefined;
+  return [backupNameOf, chunkIdOf, segmentNameOf, lockNameOf].some(
+    (parse) => parse(target) !== undefined,
+  );
 }

@@ -1,6 +1,8 @@
 // Finds, reads and verifies the chunks of a location.
 
-import { BackupError, missingObject } from '../backup-error.ts';
+import type { KeyspaceContent } from '../../api/keyspace/keyspace-service.ts';
+import { DecodeError } from '../../kernel/byte-codec.ts';
+import { BackupError, corruptObject, missingObject } from '../backup-error.ts';
 import { type BackupContext, startProgress } from '../context.ts';
 import {
   type Chunk,
@@ -8,6 +10,7 @@ import {
   type ExpectedChunk,
   STORED_CHUNK_BYTES_MAX,
 } from '../format/chunk.ts';
+import { decodeKeyspaceKeys, decodeKeyspaceLeases } from '../format/keyspace-entries.ts';
 import { CHUNKS, chunkIdOf, chunkObject } from '../format/object-names.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { readObject, type Storage } from './objects.ts';
@@ -32,6 +35,23 @@ export async function readChunk(
   const object = chunkObject(chunk.id);
   const stored = await readObject(context, { object, bytesMax: STORED_CHUNK_BYTES_MAX });
   return { content: decodeChunk(stored, { chunk, key: context.key }), storedBytes: stored.length };
+}
+
+/** Throws BackupError. */
+export async function readKeyspaceChunk(
+  context: BackupContext,
+  { chunk, part }: { readonly chunk: Chunk; readonly part: keyof KeyspaceContent },
+): Promise<KeyspaceContent> {
+  const { content } = await readChunk(context, chunk);
+  try {
+    return part === 'keys'
+      ? { leases: [], keys: decodeKeyspaceKeys(content) }
+      : { leases: decodeKeyspaceLeases(content), keys: [] };
+  } catch (error) {
+    throw error instanceof DecodeError
+      ? corruptObject(chunkObject(chunk.id), error.message)
+      : error;
+  }
 }
 
 /** Finds missing and truncated chunks with one listing. Throws BackupError. */

@@ -11,17 +11,13 @@ import {
 } from '../../api/keyspace/keyspace-service.ts';
 import { describeOversized, raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { aboveLostRevisions, revisionFloorAt, versionFloorAt } from '../../api/kv/version-floor.ts';
-import { DecodeError } from '../../kernel/byte-codec.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { corruptObject } from '../backup-error.ts';
 import { type Advance, type BackupContext, notify } from '../context.ts';
-import type { Chunk } from '../format/chunk.ts';
-import { decodeKeyspaceKeys, decodeKeyspaceLeases } from '../format/keyspace-entries.ts';
 import { type BackupSummary, entriesOf } from '../format/manifest.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
-import { chunkObject } from '../format/object-names.ts';
-import { readChunk } from '../location/chunks.ts';
+import { readKeyspaceChunk } from '../location/chunks.ts';
 import { CALL_TIMEOUT_MS, callWithRetries } from '../tasks/retried-call.ts';
+import { formatSource } from './restore-source.ts';
 
 export interface ImportContext extends BackupContext {
   readonly keyspaces: KeyspaceService;
@@ -32,6 +28,16 @@ export interface Import {
   readonly keyspace: BackupKeyspace;
   /** Its name in the cluster. */
   readonly name: string;
+  /** The revision to restore, if it is after that of the backup. */
+  readonly revision?: number | undefined;
+  readonly restoreId?: string | undefined;
+  /** The keyspace is open, and serves its old content until `openKeyspace`. */
+  readonly isReplacement?: boolean;
+}
+
+interface Counts {
+  readonly keys: number;
+  readonly leases: number;
 }
 
 /** Fails unless the cluster supports keyspaces. It waits briefly for the cluster version. */
@@ -50,8 +56,8 @@ export function findExisting(
   });
 }
 
-export function sourceOf({ backup, keyspace }: Omit<Import, 'name'>): string {
-  return `keyspace ${keyspace.name} of backup ${backup.name} (${backup.backupId.slice(0, 16)})`;
+export function sourceOf(job: Import): string {
+  return formatSource({ ...job, keyspace: job.keyspace.name });
 }
 
 /** Why the keyspace of the same name is in the way, or undefined if this import created it. */
@@ -60,25 +66,30 @@ export function conflictOf(job: Import, existing: KeyspaceStatus): string | unde
   if (phase === 'deleting') return `Keyspace ${name} is still being deleted: try again shortly`;
   if (source === sourceOf(job)) return undefined;
   const origin = source === '' ? '' : `, from ${source}`;
-  return `The cluster already has a keyspace ${name}${origin}. Delete it with \`mkv keyspace delete ${name}\`, or restore beside it with --keyspace ${job.keyspace.name} --as NEW`;
+  const replace =
+    phase === 'open' ? `, replace it with --keyspace ${job.keyspace.name} --replace` : '';
+  const remedy = `Delete it with \`mkv keyspace delete ${name}\`${replace}`;
+  return `The cluster already has a keyspace ${name}${origin}. ${remedy}, or restore beside it with --keyspace ${job.keyspace.name} --as NEW`;
 }
 
-/** The keyspace rejects clients until `openKeyspace`. */
+/** No client sees the content until `openKeyspace`. A replacement keeps the live settings. */
 export function createKeyspace(context: ImportContext, job: Import): Promise<KeyspaceStatus> {
-  const { name, keyspace, backup } = job;
+  const { name, keyspace, backup, revision: restored = keyspace.revision } = job;
   const { quotaBytes, retentionMs } = keyspace;
-  const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(keyspace) };
+  const settings = job.isReplacement
+    ? { replace: true }
+    : { quotaBytes, retentionMs, ...raisedLimitsOf(keyspace) };
   const now = context.clock.wallNow();
   // With a wrong clock, the floor of the backup's time is still far above any lost revision.
   const isPlausible = now >= backup.takenAt && Number.isSafeInteger(versionFloorAt(now));
   const floor = revisionFloorAt(isPlausible ? now : backup.takenAt);
   const atBackup = revisionFloorAt(backup.takenAt);
   // A revision that was ahead of the clock keeps its lead, or two restores would choose the same.
-  const elapsed = keyspace.revision > atBackup ? floor - atBackup : 0;
-  const revision = aboveLostRevisions({ revision: keyspace.revision + elapsed, floor });
+  const elapsed = restored > atBackup ? floor - atBackup : 0;
+  const revision = aboveLostRevisions({ revision: restored + elapsed, floor });
   const from = { source: sourceOf(job), revision };
   return callWithRetries(context, {
-    action: `create keyspace ${name}`,
+    action: `${job.isReplacement ? 'replace' : 'create'} keyspace ${name}`,
     call: (call) => context.keyspaces.create({ name, ...settings, from }, call),
   });
 }
@@ -89,7 +100,7 @@ export async function loadKeyspace(
   job: Import,
 ): Promise<number> {
   const { chunks, leaseChunks } = job.keyspace;
-  const before = await statusOf(context, job);
+  const before = await loadedSoFar(context, job);
   let loadedChunks = 0;
   for (const [part, list] of [
     ['leases', leaseChunks],
@@ -98,23 +109,30 @@ export async function loadKeyspace(
     let count = 0;
     for (const chunk of list) {
       count += chunk.keys;
-      if (before.phase !== 'open' && count > before[part]) {
-        await load(context, { job, content: await readContent(context, { chunk, part }) });
+      if (!before.isOpen && count > before[part]) {
+        await load(context, { job, content: await readKeyspaceChunk(context, { chunk, part }) });
         loadedChunks += 1;
       }
       context.advance({ sizeBytes: chunk.sizeBytes, keys: part === 'keys' ? chunk.keys : 0 });
     }
   }
-  const status = await statusOf(context, job);
-  const { phase, keys, leases } = status;
-  const oversized = describeOversized(status);
-  if (oversized !== undefined) notify(context, oversized);
   const expected = { keys: entriesOf(chunks), leases: entriesOf(leaseChunks) };
+  await checkCounts(context, { job, expected });
+  return loadedChunks;
+}
+
+export async function checkCounts(
+  context: ImportContext,
+  { job, expected }: { readonly job: Import; readonly expected: Counts },
+): Promise<void> {
+  const { keys, leases, isOpen, oversized } = await loadedSoFar(context, job);
+  if (oversized !== undefined) notify(context, oversized);
   // Clients may have changed an open keyspace.
-  if (phase === 'open' || (keys === expected.keys && leases === expected.leases)) {
-    return loadedChunks;
-  }
-  const text = `Keyspace ${job.name} has ${keys} keys and ${leases} leases, but the backup has ${expected.keys} and ${expected.leases}. It stays closed to clients: delete it with \`mkv keyspace delete ${job.name}\``;
+  if (isOpen || (keys === expected.keys && leases === expected.leases)) return;
+  const state = job.isReplacement
+    ? 'It still serves its old content'
+    : `It stays closed to clients: delete it with \`mkv keyspace delete ${job.name}\``;
+  const text = `Keyspace ${job.name} has loaded ${keys} keys and ${leases} leases, but the backup has ${expected.keys} and ${expected.leases}. ${state}`;
   throw new MatrixError('INTERNAL', text);
 }
 
@@ -125,30 +143,24 @@ export function openKeyspace(context: ImportContext, job: Import): Promise<void>
   });
 }
 
-function statusOf(context: ImportContext, { name }: Import): Promise<KeyspaceStatus> {
-  return callWithRetries(context, {
-    action: `count the keys of keyspace ${name}`,
-    call: (call) => context.keyspaces.status(name, call),
+export async function loadedSoFar(
+  context: ImportContext,
+  job: Import,
+): Promise<Counts & { readonly isOpen: boolean; readonly oversized?: string | undefined }> {
+  const status = await callWithRetries(context, {
+    action: `count the keys of keyspace ${job.name}`,
+    call: (call) => context.keyspaces.status(job.name, call),
   });
-}
-
-async function readContent(
-  context: BackupContext,
-  { chunk, part }: { readonly chunk: Chunk; readonly part: keyof KeyspaceContent },
-): Promise<KeyspaceContent> {
-  const { content } = await readChunk(context, chunk);
-  try {
-    return part === 'keys'
-      ? { leases: [], keys: decodeKeyspaceKeys(content) }
-      : { leases: decodeKeyspaceLeases(content), keys: [] };
-  } catch (error) {
-    throw error instanceof DecodeError
-      ? corruptObject(chunkObject(chunk.id), error.message)
-      : error;
+  const { phase, keys, leases, replacement } = status;
+  if (job.isReplacement !== true) {
+    return { keys, leases, isOpen: phase === 'open', oversized: describeOversized(status) };
   }
+  if (replacement?.source === sourceOf(job)) return { ...replacement, isOpen: false };
+  const text = `Another command has finished, discarded or taken over the replacement of keyspace ${job.name}`;
+  throw new MatrixError('PRECONDITION_FAILED', text);
 }
 
-async function load(
+export async function load(
   context: ImportContext,
   { job, content }: { readonly job: Import; readonly content: KeyspaceContent },
 ): Promise<void> {

@@ -1,8 +1,12 @@
-// Restores one keyspace of a backup into a running cluster. Running it again resumes it.
+// Restores one keyspace into a running cluster: as a backup has it, or at a later moment, and under
+// a free name or in place. Running it again resumes it.
 
+import type { KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { withAdvice } from '../backup-error.ts';
-import { startProgress } from '../context.ts';
+import { type Advance, notify, startProgress } from '../context.ts';
+import { findMoment, type Moment, type WantedMoment } from '../continuous/find-moment.ts';
+import type { ReplayOptions } from '../continuous/replay.ts';
 import { defaultBackupName, type Wanted } from '../default-backup.ts';
 import {
   chunksOfKeyspace,
@@ -22,47 +26,95 @@ import {
   type ImportContext,
   loadKeyspace,
   openKeyspace,
+  sourceOf,
 } from './keyspace-import.ts';
+import { loadChanges } from './load-changes.ts';
 import type { RestoreOptions, RestoreResult } from './restore-backup.ts';
+import { checkRestoreId, choiceIn } from './restore-source.ts';
 
 export interface KeyspaceRestoreOptions
   extends ImportContext,
     Pick<HoldOptions, 'name'>,
     Pick<Wanted, 'preferredClusterId'>,
+    Pick<ReplayOptions, 'seenBytesMax'>,
     Pick<RestoreOptions, 'target' | 'skipIfRestored' | 'dryRun'> {
   /** Its name in the backup. */
   readonly keyspace: string;
   /** Its name in the cluster. By default the same. */
   readonly as?: string | undefined;
-  /** Called with the backup's name before the first change. */
-  readonly onBegin?: (backup: string) => void;
+  /** By default that of the backup. */
+  readonly moment?: WantedMoment | undefined;
+  /** An open keyspace of that name serves its old content until the restore is complete. */
+  readonly replace?: boolean;
+  /** Runs with the same id are one restore, and keep the backup and the revision of the first. */
+  readonly restoreId?: string | undefined;
+  /** Called before the first change. */
+  readonly onBegin?: (job: Import) => void;
 }
 
 export interface KeyspaceRestoreResult extends Pick<RestoreResult, 'backup' | 'outcome'> {
   readonly keyspace: KeyspaceSummary;
   readonly restoredAs: string;
+  /** An open keyspace had that name. */
+  readonly isReplacement: boolean;
+  /** If a time was asked for: when the keyspace was seen at the restored revision. */
+  readonly at: number | undefined;
+}
+
+interface Plan {
+  readonly job: Import;
+  /** Undefined if the backup needs no changes. */
+  readonly moment: Moment | undefined;
+  readonly existing: KeyspaceStatus | undefined;
 }
 
 export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<KeyspaceRestoreResult> {
-  const name = options.as ?? options.keyspace;
+  const { as: name = options.keyspace, restoreId } = options;
   let hasBegun = false;
   const attempt = { target: `${options.target ?? ''} ${name}`, hasBegun: () => hasBegun };
-  // The success of a dry run must not release the backup of an unfinished restore.
-  const defaultName = (): Promise<string> => defaultBackupName(options, options);
-  const choice = { ...options, defaultName, ...(options.dryRun !== true && { attempt }) };
-  return cancellable(options.signal, () =>
-    withHeldBackup(choice, async (manifest) => {
+  return cancellable(options.signal, async () => {
+    if (restoreId !== undefined) checkRestoreId(restoreId);
+    const existing = await findExisting(options, name);
+    const wanted = { ...options, ...earlierChoice(options, existing) };
+    const found =
+      wanted.moment && (await findMoment(options, { ...wanted, moment: wanted.moment }));
+    const choice = {
+      ...options,
+      name: found?.base.backup.name ?? wanted.name,
+      defaultName: () => defaultBackupName(options, options),
+      // The success of a dry run must not release the backup of an unfinished restore.
+      ...(options.dryRun !== true && { attempt }),
+    };
+    return await withHeldBackup(choice, async (manifest) => {
+      const keyspace = findKeyspace(manifest, options.keyspace);
+      const moment = found?.revision === keyspace.revision ? undefined : found;
+      const isReplacement = options.replace === true && existing?.phase === 'open';
       const backup = manifest.summary;
-      const job = { backup, keyspace: findKeyspace(manifest, options.keyspace), name };
-      const outcome = await check(options, job);
-      if (options.dryRun !== true && outcome !== 'already-restored') {
-        hasBegun = true;
-        options.onBegin?.(backup.name);
-        await fill(options, job);
-      }
-      return { backup, outcome, keyspace: summarizeKeyspace(job.keyspace), restoredAs: name };
-    }),
-  );
+      const job = { backup, keyspace, name, revision: moment?.revision, restoreId, isReplacement };
+      const plan = { job, moment, existing };
+      const outcome = await check(options, plan);
+      const isWriting = options.dryRun !== true && outcome !== 'already-restored';
+      hasBegun = isWriting;
+      const content = await (isWriting ? fill(options, plan) : summarize(options, plan));
+      return { backup, outcome, keyspace: content, restoredAs: name, isReplacement, at: found?.at };
+    });
+  });
+}
+
+/** The newest backup changes between two runs, not least because a restore causes a new one. */
+function earlierChoice(
+  { restoreId, skipIfRestored }: KeyspaceRestoreOptions,
+  existing: KeyspaceStatus | undefined,
+): Pick<KeyspaceRestoreOptions, 'name' | 'moment'> {
+  if (restoreId === undefined || existing === undefined) return {};
+  const counts =
+    existing.phase === 'loading' || (existing.phase === 'open' && skipIfRestored === true);
+  const choice =
+    choiceIn(existing.replacement?.source ?? '', restoreId) ??
+    (counts ? choiceIn(existing.source, restoreId) : undefined);
+  if (choice === undefined) return {};
+  const { name, revision } = choice;
+  return { name, moment: revision === undefined ? undefined : { revision } };
 }
 
 function findKeyspace({ summary, keyspaces }: Manifest, wanted: string): BackupKeyspace {
@@ -75,10 +127,13 @@ function findKeyspace({ summary, keyspaces }: Manifest, wanted: string): BackupK
 /** Changes nothing, and returns the outcome that the restore will have. */
 async function check(
   options: KeyspaceRestoreOptions,
-  job: Import,
+  { job, existing }: Plan,
 ): Promise<RestoreResult['outcome']> {
-  const existing = await findExisting(options, job.name);
-  if (existing === undefined) {
+  const source = sourceOf(job);
+  if (job.isReplacement && existing?.replacement?.source === source) return 'resumed';
+  const isRestored = existing?.phase === 'open' && existing.source === source;
+  if (isRestored && options.skipIfRestored === true) return 'already-restored';
+  if (existing === undefined || job.isReplacement) {
     await checkPresent(options, chunksOfKeyspace(job.keyspace)).catch(
       withAdvice('The cluster is unchanged. Choose another backup with --backup'),
     );
@@ -86,16 +141,44 @@ async function check(
   }
   const conflict = conflictOf(job, existing);
   if (conflict !== undefined) throw new MatrixError('PRECONDITION_FAILED', conflict);
-  if (existing.phase === 'loading') return 'resumed';
-  if (options.skipIfRestored === true) return 'already-restored';
-  const text = `Keyspace ${job.name} has already been restored from backup ${job.backup.name}, and may have changed since. Delete it first, or restore under another name with --as`;
+  if (!isRestored) return 'resumed';
+  const text = `Keyspace ${job.name} has already been restored from backup ${job.backup.name}, and may have changed since. Restore it again with --replace, or under another name with --as`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }
 
-async function fill(context: ImportContext, job: Import): Promise<void> {
-  const advice = `Keyspace ${job.name} stays closed to clients. Replace the object with an intact copy and run the restore again, or delete the keyspace and restore another backup`;
-  const advance = startProgress(context, sizeOf(chunksOfKeyspace(job.keyspace)));
+async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<KeyspaceSummary> {
+  const { job, moment, existing } = plan;
+  const advice = job.isReplacement
+    ? `Keyspace ${job.name} still serves its old content. Replace the object with an intact copy and run the restore again, or restore another backup`
+    : `Keyspace ${job.name} stays closed to clients. Replace the object with an intact copy and run the restore again, or delete the keyspace and restore another backup`;
+  const other = existing?.replacement?.source;
+  if (other !== undefined && other !== sourceOf(job)) {
+    notify(options, `Discarding the unfinished replacement from ${other}`);
+  }
+  const context = withProgress(options, plan);
+  options.onBegin?.(job);
   await createKeyspace(context, job);
-  await loadKeyspace({ ...context, advance }, job).catch(withAdvice(advice));
+  const loading =
+    moment === undefined
+      ? loadKeyspace(context, job).then(() => summarizeKeyspace(job.keyspace))
+      : loadChanges(context, { job, moment });
+  const content = await loading.catch(withAdvice(advice));
   await openKeyspace(context, job);
+  return content;
+}
+
+/** Only a replay can count the keys at a later moment. */
+async function summarize(options: KeyspaceRestoreOptions, plan: Plan): Promise<KeyspaceSummary> {
+  const { job, moment } = plan;
+  if (moment === undefined) return summarizeKeyspace(job.keyspace);
+  return await loadChanges({ ...withProgress(options, plan), dryRun: true }, { job, moment });
+}
+
+function withProgress(
+  options: KeyspaceRestoreOptions,
+  { job, moment }: Plan,
+): KeyspaceRestoreOptions & { readonly advance: Advance } {
+  const changeBytes = moment?.segments.reduce((sum, { storedBytes }) => sum + storedBytes, 0) ?? 0;
+  const totalBytes = sizeOf(chunksOfKeyspace(job.keyspace)) + changeBytes;
+  return { ...options, advance: startProgress(options, totalBytes) };
 }

@@ -9,7 +9,7 @@ import { isExpiredLock } from '../location/lock.ts';
 import type { Selection } from './select-backups.ts';
 
 /** No write of a single object takes this long. */
-const TEMPORARY_FILE_AGE_MS = 3_600_000;
+export const TEMPORARY_FILE_AGE_MS = 3_600_000;
 
 export interface GarbageRule {
   readonly selection: Selection;

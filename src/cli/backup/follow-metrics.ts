@@ -1,0 +1,54 @@
+// The Prometheus metrics of `mkv backup follow`, and their HTTP server.
+
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { formatHostPort, type HostPort } from '../../lib/kernel/quantity.ts';
+import type { MetricTable } from '../../lib/telemetry/metric-table.ts';
+import { CliError } from '../exit-codes.ts';
+
+const LAG = 'matrixkv_backup_follow_lag_seconds';
+const KEYSPACES = 'matrixkv_backup_follow_keyspaces';
+const CONNECTIONS_MAX = 64;
+const IDLE_MS_MAX = 120_000;
+
+export const FOLLOW_METRICS: MetricTable = {
+  [LAG]: {
+    type: 'gauge',
+    help: 'The age of the newest state of the keyspace that the location can restore.',
+    labels: { keyspace: 'a followed keyspace' },
+  },
+  [KEYSPACES]: { type: 'gauge', help: 'The number of keyspaces that the process follows.' },
+};
+
+export async function serveMetrics(
+  address: HostPort,
+  lagsMs: () => ReadonlyMap<string, number>,
+): Promise<Disposable> {
+  const server = createServer(({ url = '' }, response) => {
+    if (url.split('?')[0] !== '/metrics') response.writeHead(404).end();
+    else
+      response
+        .writeHead(200, { 'content-type': 'text/plain; version=0.0.4' })
+        .end(render(lagsMs()));
+  });
+  server.maxConnections = CONNECTIONS_MAX;
+  server.timeout = IDLE_MS_MAX;
+  await once(server.listen(address), 'listening').catch((error: Error) => {
+    throw new CliError(
+      'failed',
+      `Cannot serve metrics on ${formatHostPort(address)}: ${error.message}`,
+    );
+  });
+  return { [Symbol.dispose]: () => server.close().closeAllConnections() };
+}
+
+/** The name of a keyspace needs no escaping. */
+function render(lagsMs: ReadonlyMap<string, number>): string {
+  const declare = (name: string): string =>
+    `# HELP ${name} ${FOLLOW_METRICS[name]?.help}\n# TYPE ${name} gauge\n`;
+  const lags = Array.from(
+    lagsMs,
+    ([name, ms]) => `${LAG}{keyspace="${name}"} ${Math.round(ms) / 1000}\n`,
+  );
+  return `${declare(LAG)}${lags.join('')}${declare(KEYSPACES)}${KEYSPACES} ${lagsMs.size}\n`;
+}

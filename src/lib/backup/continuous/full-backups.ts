@@ -1,0 +1,90 @@
+// The full backups from which the followers of one process start: it knows those of the location,
+// takes new ones, and prunes those that they replace.
+
+import { must } from '../../kernel/assert.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { counted, formatSize } from '../../kernel/quantity.ts';
+import { notify } from '../context.ts';
+import { checkSameKey } from '../create/backup-steps.ts';
+import {
+  createKeyspaceBackup,
+  type KeyspaceBackupOptions,
+} from '../create/create-keyspace-backup.ts';
+import type { BackupSummary } from '../format/manifest.ts';
+import { type History, historyPrefix } from '../format/object-names.ts';
+import { listBackups } from '../list-backups.ts';
+import { pruneBackups } from '../prune-backups.ts';
+import { Slots } from '../tasks/slots.ts';
+import { type Base, basesOf } from './periods.ts';
+
+/** Each holds several chunks in memory. */
+const BACKUPS_MAX = 3;
+
+export interface FullBackupOptions extends Omit<KeyspaceBackupOptions, 'names' | 'listed'> {
+  /** The number of backups to keep of each keyspace. By default all. */
+  readonly keep?: number | undefined;
+}
+
+export class FullBackups {
+  readonly #options: FullBackupOptions;
+  readonly #slots = new Slots(BACKUPS_MAX);
+  /** An earlier listing must not replace a later one. */
+  readonly #listings = new Slots(1);
+  #listed: readonly BackupSummary[] = [];
+  #bases = new Map<string, readonly Base[]>();
+  /** The backups whose predecessors are not pruned yet. */
+  #created: readonly string[] = [];
+  #unfinished = 0;
+
+  constructor(options: FullBackupOptions) {
+    this.#options = options;
+  }
+
+  /** A prune deletes nothing while a backup runs. */
+  get isPruneDue(): boolean {
+    return this.#created.length > 0 && this.#unfinished === 0;
+  }
+
+  /** Oldest first. */
+  basesOf(history: History): readonly Base[] {
+    return this.#bases.get(historyPrefix(history)) ?? [];
+  }
+
+  /** Learns of the backups that other processes have made or deleted. */
+  refresh(): Promise<void> {
+    return this.#listings.run(async () => {
+      const { backups } = await listBackups(this.#options, this.#listed);
+      checkSameKey(this.#options, backups);
+      this.#listed = backups;
+      this.#bases = Map.groupBy(basesOf(backups), historyPrefix);
+    });
+  }
+
+  /** Asks `isNeeded` when its turn has come, because another follower may have been faster. */
+  async create(name: string, isNeeded: () => boolean): Promise<void> {
+    this.#unfinished += 1;
+    try {
+      await this.#slots.run(async () => {
+        await this.refresh();
+        if (!isNeeded()) return;
+        const options = { ...this.#options, names: [name], listed: this.#listed };
+        const { backup } = await createKeyspaceBackup(options);
+        if (options.keep !== undefined) this.#created = [...this.#created, backup.name];
+        const content = `${counted(backup.keys, 'key')} (${formatSize(backup.sizeBytes)})`;
+        notify(options, `Created backup ${backup.name} of keyspace ${name}: ${content}`);
+        await this.refresh();
+      });
+    } finally {
+      this.#unfinished -= 1;
+    }
+  }
+
+  async prune(): Promise<void> {
+    const keep = must(this.#options.keep, 'Only a retention makes a prune due');
+    const created = this.#created;
+    const { deleted, chunksKeptBecause } = await pruneBackups({ ...this.#options, keep, created });
+    for (const { name } of deleted) notify(this.#options, `Deleted backup ${name}`);
+    if (chunksKeptBecause !== undefined) throw new MatrixError('UNAVAILABLE', chunksKeptBecause);
+    this.#created = this.#created.slice(created.length);
+  }
+}

@@ -1,0 +1,87 @@
+// Derives the periods to which a keyspace can be restored, from the names of its segments and the
+// headers of its backups. It needs no key.
+
+import {
+  type ChangePosition,
+  comparePositions,
+  positionAfter,
+} from '../../api/keyspace/change-service.ts';
+import { must } from '../../kernel/assert.ts';
+import type { BackupSummary } from '../format/manifest.ts';
+import type { KeyspaceMoment, Mark } from '../format/manifest-scope.ts';
+import { historyPrefix } from '../format/object-names.ts';
+import type { Storage } from '../location/objects.ts';
+import { listSegments, type StoredSegment } from '../location/segments.ts';
+
+/** A keyspace in a backup of single keyspaces, to which segments can add changes. */
+export interface Base extends KeyspaceMoment {
+  readonly backup: BackupSummary;
+}
+
+/** All changes from a backup on, until the first gap. Segments of two followers overlap. */
+export interface Chain {
+  /** Ordered by their start. */
+  readonly segments: readonly StoredSegment[];
+  readonly end: ChangePosition;
+}
+
+export interface Period {
+  readonly keyspace: string;
+  /** Every time and every revision from one to the other is covered. */
+  readonly first: Mark;
+  readonly last: Mark;
+  readonly chain: Chain;
+  /** The backups that the chain continues, oldest first. */
+  readonly bases: readonly Base[];
+}
+
+/** In the order of their revisions. */
+export function basesOf(backups: readonly BackupSummary[]): Base[] {
+  return backups
+    .flatMap((backup) => backup.onlyKeyspaces?.map((moment) => ({ ...moment, backup })) ?? [])
+    .sort((a, b) => a.revision - b.revision || a.at - b.at);
+}
+
+/** Takes the result of `listSegments`. */
+export function chainFrom({ revision }: Mark, listed: readonly StoredSegment[]): Chain {
+  const start = positionAfter(revision);
+  const segments: StoredSegment[] = [];
+  let end = start;
+  for (const segment of listed) {
+    if (comparePositions(segment.from, end) > 0) break;
+    if (comparePositions(segment.to, start) >= 0) segments.push(segment);
+    if (comparePositions(segment.to, end) > 0) end = segment.to;
+  }
+  return { segments, end };
+}
+
+/** It lists the segments of one keyspace at a time, so a caller need not hold all of them. */
+export async function* findPeriods(storage: Storage, all: readonly Base[]): AsyncIterable<Period> {
+  for (const history of new Set(all.map(historyPrefix))) {
+    let bases = all.filter((base) => historyPrefix(base) === history);
+    const listed = await listSegments(storage, must(bases[0], 'A history must have a backup'));
+    while (bases[0] !== undefined) {
+      const chain = chainFrom(bases[0], listed);
+      const covered = bases.filter(({ revision }) => revision < chain.end.revision);
+      if (chain.segments.length > 0) yield* periodsOf(chain, covered);
+      bases = bases.slice(covered.length);
+    }
+  }
+}
+
+/** A chain has several periods if nobody noted the times of some of its changes. */
+function* periodsOf(chain: Chain, bases: readonly Base[]): Iterable<Period> {
+  const { name: keyspace, revision, at } = must(bases[0], 'A chain must have a backup');
+  let [first, last] = [
+    { revision, at },
+    { revision, at },
+  ];
+  for (const { firstAt, lastAt, to } of chain.segments.toSorted((a, b) => a.firstAt - b.firstAt)) {
+    if (firstAt > last.at) {
+      yield { keyspace, first, last, chain, bases };
+      first = { revision: last.revision, at: firstAt };
+    }
+    last = { revision: Math.max(last.revision, to.revision - 1), at: Math.max(last.at, lastAt) };
+  }
+  yield { keyspace, first, last, chain, bases };
+}

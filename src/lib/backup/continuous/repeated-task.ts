@@ -1,0 +1,84 @@
+// Work of a long-running process that is repeated after a failure. It runs once at a time, and
+// reports each problem once. Only a failed assertion is thrown.
+
+import { AssertionError } from '../../kernel/assert.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import { type BackupContext, notify } from '../context.ts';
+
+const DELAY_MS_MIN = 1000;
+
+export interface RepeatedTaskOptions {
+  /** Completes "Cannot ...". */
+  readonly action: string;
+  /** After failures, `start` does nothing for up to this long. */
+  readonly delayMsMax: number;
+}
+
+export class RepeatedTask {
+  readonly #context: BackupContext;
+  readonly #options: RepeatedTaskOptions;
+  #running: Promise<void> | undefined;
+  #failure: { readonly code: string; readonly delayMs: number; readonly at: number } | undefined;
+  #bug: AssertionError | undefined;
+
+  constructor(context: BackupContext, options: RepeatedTaskOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  get isFailing(): boolean {
+    return this.#failure !== undefined;
+  }
+
+  /** Starts the work in the background, unless it runs or has just failed. */
+  start(work: () => Promise<void>): void {
+    if (this.#bug !== undefined) throw this.#bug;
+    const failure = this.#failure;
+    if (failure !== undefined && this.#context.clock.now() < failure.at + failure.delayMs) return;
+    this.#begin(work);
+  }
+
+  /** Runs the work after any earlier run, whatever has failed. */
+  async run(work: () => Promise<void>): Promise<void> {
+    await this.ended();
+    this.#begin(work);
+    await this.ended();
+  }
+
+  async ended(): Promise<void> {
+    await this.#running;
+    if (this.#bug !== undefined) throw this.#bug;
+  }
+
+  #begin(work: () => Promise<void>): void {
+    this.#running ??= work()
+      .then(
+        () => this.#succeed(),
+        (error: unknown) => this.#fail(error),
+      )
+      .finally(() => {
+        this.#running = undefined;
+      });
+  }
+
+  #succeed(): void {
+    if (this.isFailing) notify(this.#context, `Can ${this.#options.action} again`);
+    this.#failure = undefined;
+  }
+
+  #fail(thrown: unknown): void {
+    const { clock, signal } = this.#context;
+    if (thrown instanceof AssertionError) {
+      this.#bug = thrown;
+      return;
+    }
+    const error = MatrixError.from(thrown);
+    if (signal?.aborted === true || error.code === 'CANCELLED') return;
+    const { action, delayMsMax } = this.#options;
+    if (error.code !== this.#failure?.code) {
+      notify(this.#context, `Cannot ${action}, retrying: ${error.text}`);
+    }
+    const delayMs = Math.min(delayMsMax, 2 * (this.#failure?.delayMs ?? 0) || DELAY_MS_MIN);
+    this.#failure = { code: error.code, delayMs, at: clock.now() };
+  }
+}

@@ -1,0 +1,136 @@
+// Computes the keys of a keyspace at a revision, from a backup and the changes after it.
+//
+// It reads the changes newest first, so the first one that it sees of a key is the one that counts,
+// and it need remember only keys, not values. If even those exceed its memory, it drops the upper
+// half of them, and covers that range in another pass.
+
+import type { KeyspaceKey, KeyspaceLease } from '../../api/keyspace/keyspace-service.ts';
+import { must } from '../../kernel/assert.ts';
+import { EMPTY, mapKeyBytes, rangesOverlap, toMapKey } from '../../kernel/bytes.ts';
+import type { Advance, BackupContext } from '../context.ts';
+import type { BackupKeyspace } from '../format/manifest-body.ts';
+import { readKeyspaceChunk } from '../location/chunks.ts';
+import { readSegments } from '../location/segments.ts';
+import type { Moment } from './find-moment.ts';
+
+/** For a lease that had ended before the follower saw it. Its holder has time to renew it. */
+const UNKNOWN_TTL_SECONDS = 60;
+const SEEN_BYTES_MAX = 48 * 2 ** 20;
+/** The memory of a remembered key, in addition to its bytes. */
+const SEEN_OVERHEAD_BYTES = 80;
+const BATCH = { keys: 2000, bytes: 2 * 2 ** 20 };
+
+export interface ReplayOptions extends BackupContext, Pick<Moment, 'revision' | 'segments'> {
+  readonly base: BackupKeyspace;
+  readonly advance: Advance;
+  /** Only tests lower it. */
+  readonly seenBytesMax?: number | undefined;
+}
+
+/** A range of keys, as strings of bytes. An empty end is none. */
+interface Pass {
+  readonly start: string;
+  end: string;
+  /** Whether each changed key exists at the revision. */
+  readonly seen: Map<string, boolean>;
+  seenBytes: number;
+}
+
+export class Replay {
+  /** Complete once `batches` has ended. */
+  readonly totals = { keys: 0, sizeBytes: 0 };
+  readonly #options: ReplayOptions;
+  /** By the lease of each key so far. Undefined until its TTL is found. */
+  readonly #ttls = new Map<bigint, number | undefined>();
+
+  constructor(options: ReplayOptions) {
+    this.#options = options;
+  }
+
+  /** The order is the same in each run. A key may be repeated in a later pass. */
+  async *batches(): AsyncIterable<readonly KeyspaceKey[]> {
+    let start = '';
+    do {
+      const pass: Pass = { start, end: '', seen: new Map(), seenBytes: 0 };
+      yield* this.#changedKeys(pass);
+      yield* this.#unchangedKeys(pass);
+      start = pass.end;
+    } while (start !== '');
+  }
+
+  /** The leases that have keys. Call it after `batches`, because a TTL can be found last. */
+  async leases(): Promise<readonly KeyspaceLease[]> {
+    for (const chunk of this.#options.base.leaseChunks) {
+      this.#learn((await readKeyspaceChunk(this.#options, { chunk, part: 'leases' })).leases);
+    }
+    return Array.from(this.#ttls, ([id, ttlSeconds = UNKNOWN_TTL_SECONDS]) => ({ id, ttlSeconds }));
+  }
+
+  async *#changedKeys(pass: Pass): AsyncIterable<readonly KeyspaceKey[]> {
+    const { base, revision, segments, advance } = this.#options;
+    let batch: KeyspaceKey[] = [];
+    let bytes = 0;
+    for await (const segment of readSegments(this.#options, segments.toReversed())) {
+      for (const change of segment.changes.toReversed()) {
+        if (change.modRevision > revision || change.modRevision <= base.revision) continue;
+        if (!this.#see(pass, change) || change.version === 0) continue;
+        // A view would keep its whole segment in memory.
+        batch.push({ ...change, key: Buffer.from(change.key), value: Buffer.from(change.value) });
+        bytes += this.#use(change);
+        if (batch.length < BATCH.keys && bytes < BATCH.bytes) continue;
+        yield batch;
+        [batch, bytes] = [[], 0];
+      }
+      this.#learn(segment.leases);
+      if (pass.start === '') advance({ sizeBytes: segment.storedBytes, keys: 0 });
+    }
+    yield batch;
+    for (const exists of pass.seen.values()) this.totals.keys += Number(exists);
+  }
+
+  async *#unchangedKeys(pass: Pass): AsyncIterable<readonly KeyspaceKey[]> {
+    const range = { start: mapKeyBytes(pass.start), end: pass.end ? mapKeyBytes(pass.end) : EMPTY };
+    for (const chunk of this.#options.base.chunks) {
+      if (!rangesOverlap(chunk, range)) continue;
+      const content = await readKeyspaceChunk(this.#options, { chunk, part: 'keys' });
+      const keys = content.keys.filter((one) => isUnseen(pass, toMapKey(one.key)));
+      for (const one of keys) this.#use(one);
+      this.totals.keys += keys.length;
+      yield keys;
+      this.#options.advance({ sizeBytes: chunk.sizeBytes, keys: keys.length });
+    }
+  }
+
+  /** Returns whether this is the newest change of a key that belongs to the pass. */
+  #see(pass: Pass, change: KeyspaceKey): boolean {
+    const key = toMapKey(change.key);
+    if (!isUnseen(pass, key)) return false;
+    pass.seen.set(key, change.version > 0);
+    pass.seenBytes += SEEN_OVERHEAD_BYTES + key.length;
+    if (pass.seenBytes <= (this.#options.seenBytesMax ?? SEEN_BYTES_MAX)) return true;
+    const dropped = [...pass.seen.keys()].sort().slice(Math.ceil(pass.seen.size / 2));
+    pass.end = must(dropped[0], 'The memory must fit more than one key');
+    for (const one of dropped) {
+      pass.seen.delete(one);
+      pass.seenBytes -= SEEN_OVERHEAD_BYTES + one.length;
+    }
+    return key < pass.end;
+  }
+
+  /** Returns its size. */
+  #use({ key, value, lease }: KeyspaceKey): number {
+    if (lease !== 0n && !this.#ttls.has(lease)) this.#ttls.set(lease, undefined);
+    this.totals.sizeBytes += key.length + value.length;
+    return key.length + value.length;
+  }
+
+  #learn(leases: readonly KeyspaceLease[]): void {
+    for (const { id, ttlSeconds } of leases) {
+      if (this.#ttls.has(id)) this.#ttls.set(id, this.#ttls.get(id) ?? ttlSeconds);
+    }
+  }
+}
+
+function isUnseen({ start, end, seen }: Pass, key: string): boolean {
+  return key >= start && (end === '' || key < end) && !seen.has(key);
+}
