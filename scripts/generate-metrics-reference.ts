@@ -2,6 +2,7 @@
 // the process metrics that the registry adds. Run by `npm run gen`.
 
 import { writeFileSync } from 'node:fs';
+import { FOLLOW_METRICS } from '../src/cli/backup/follow-metrics.ts';
 import { SystemClock } from '../src/lib/kernel/clock.ts';
 import { LogOutput } from '../src/lib/telemetry/log-output.ts';
 import type { MetricDefinition, MetricTable } from '../src/lib/telemetry/metric-table.ts';
@@ -44,6 +45,12 @@ ${areas.join('\n\n')}
 ## Operator
 
 ${renderTable(OPERATOR_METRICS)}
+
+## Continuous backup
+
+\`mkv backup follow --metrics-listen HOST:PORT\` exports these.
+
+${renderTable(FOLLOW_METRICS)}
 
 ## Process
 

@@ -62,8 +62,13 @@ export function ruleFile(): object {
     hotShardAlert(),
     ...integrityAlerts(),
   ];
-  const ofOperator = [backupAlert(), unreadyKeyspaceAlert(), operatorAlert()];
-  const rules = [...alerts, ...securityAlerts(), ...ofOperator].map(toRule);
+  const ofOperator = [
+    backupAlert(),
+    incompleteBackupAlert(),
+    unreadyKeyspaceAlert(),
+    operatorAlert(),
+  ];
+  const rules = [...alerts, ...securityAlerts(), followerAlert(), ...ofOperator].map(toRule);
   return { groups: [{ name: 'matrixkv', rules }] };
 }
 
@@ -368,6 +373,34 @@ function backupAlert(): Alert {
     for: '15m',
     summary: 'A MatrixKV backup schedule produces no backups.',
     description: `MatrixKVBackup ${NAMESPACE}{{ $labels.name }} has missed two scheduled times, or has never succeeded.`,
+  };
+}
+
+function incompleteBackupAlert(): Alert {
+  const incomplete = acrossFailover('matrixkv_operator_backup_condition{type="Incomplete"}');
+  return {
+    name: 'MatrixKVBackupIncomplete',
+    severity: 'warning',
+    when: [`max by (namespace, name) (${withOwnNamespace(incomplete)}) == 1`],
+    summary: 'The last MatrixKV backup lacks keyspaces.',
+    description: `The last backup of MatrixKVBackup ${NAMESPACE}{{ $labels.name }} could not read all keyspaces.`,
+  };
+}
+
+function followerAlert(): Alert {
+  const process = 'matrixkv_backup_follow_keyspaces';
+  return {
+    name: 'MatrixKVContinuousBackupLagging',
+    severity: 'warning',
+    when: [
+      'max by (namespace, job, keyspace) (matrixkv_backup_follow_lag_seconds) > 60',
+      // A process that has ended reports no lag.
+      `group by (namespace, job) (last_over_time(${process}[1h])) unless on (namespace, job) ${process}`,
+    ],
+    // The first full backup of a keyspace takes a while.
+    for: '5m',
+    summary: 'A continuous MatrixKV backup does not keep up.',
+    description: `The continuous backup ${NAMESPACE}{{ $labels.job }} {{ if $labels.keyspace }}is {{ $value | humanizeDuration }} behind keyspace {{ $labels.keyspace }}{{ else }}has stopped{{ end }}.`,
   };
 }
 

@@ -88,7 +88,7 @@ export const OPERATOR_METRICS: MetricTable = {
   [BACKUP_CONDITION]: {
     type: 'gauge',
     help: 'The conditions of each MatrixKVBackup: 1 for True, 0 for False.',
-    labels: { ...BACKUP_LABELS, type: ['Ready', 'Stale', 'Stalled'] },
+    labels: { ...BACKUP_LABELS, type: ['Ready', 'Stale', 'Stalled', 'Incomplete'] },
   },
   [BACKUP_TIME]: {
     type: 'gauge',

@@ -676,6 +676,28 @@ tests:
       - {series: 'matrixkv_auth_policy_age_seconds{matrixkv_cluster="a",instance="n1"}', values: 1x9 1+60x3 2x26}
     promql_expr_test: *silent
 
+  - name: MatrixKVContinuousBackupLagging fires for a keyspace that falls behind, and for a process that has ended
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_backup_follow_lag_seconds{job="follow",instance="a",keyspace="lost"}', values: 2+60x20}
+      - {series: 'matrixkv_backup_follow_lag_seconds{job="follow",instance="a",keyspace="healthy"}', values: 2x20}
+      - {series: 'matrixkv_backup_follow_keyspaces{job="follow",instance="a"}', values: 2x20}
+      - {series: 'matrixkv_backup_follow_keyspaces{job="ended",instance="b"}', values: 1x2 stale}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVContinuousBackupLagging",severity="warning",job="follow",keyspace="lost"}', value: 1}
+          - {labels: '{alertname="MatrixKVContinuousBackupLagging",severity="warning",job="ended"}', value: 1}
+
+  - name: MatrixKVContinuousBackupLagging is silent for a first full backup, and for a restart
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_backup_follow_lag_seconds{job="follow",instance="a",keyspace="tenant"}', values: 0+60x4 2x5 stale}
+      - {series: 'matrixkv_backup_follow_keyspaces{job="follow",instance="a"}', values: 1x10 stale}
+      - {series: 'matrixkv_backup_follow_keyspaces{job="follow",instance="b"}', values: _x13 1x300}
+    promql_expr_test: *silent
+
   - name: MatrixKVBackupStale fires for a stale schedule, also across a failover of the operator
     interval: 1m
     input_series:
@@ -692,6 +714,22 @@ tests:
     input_series:
       - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Ready",instance="op0"}', values: 0x20 1x19}
       - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Stale",instance="op0"}', values: 1x9 0x30}
+    promql_expr_test: *silent
+
+  - name: MatrixKVBackupIncomplete fires after a backup that lacks a keyspace
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Incomplete",instance="op0"}', values: 0x3 1x10}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVBackupIncomplete",severity="warning",namespace="kv",name="nightly"}', value: 1}
+
+  - name: MatrixKVBackupIncomplete is silent for complete backups
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Incomplete",instance="op0"}', values: 0x39}
     promql_expr_test: *silent
 
   - name: MatrixKVKeyspaceNotReady fires, also across a failover of the operator

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { CHART, renderFiles } from '../../../deploy/monitoring/files.ts';
+import { FOLLOW_METRICS } from '../../../src/cli/backup/follow-metrics.ts';
 import { METRICS } from '../../../src/node/wiring/metrics.ts';
 import { OPERATOR_METRICS } from '../../../src/operator/metrics.ts';
 import { DASHBOARDS, PANELS, RULES } from './shipped-files.ts';
@@ -77,7 +78,7 @@ test("every selector of a node's metric names the cluster and its namespace", ()
 });
 
 test('panels and rules use only metrics and label values that a program exports', () => {
-  const tables = { ...METRICS, ...OPERATOR_METRICS };
+  const tables = { ...METRICS, ...OPERATOR_METRICS, ...FOLLOW_METRICS };
   const expressions = [...QUERIES, ...RULES.map(({ expr }) => expr)].join('\n');
   const selector = /\b(matrixkv_(?!cluster\b|operator\b)\w+)(?:\{([^}]*)\})?/g;
   for (const [text, name = '', matchers = ''] of expressions.matchAll(selector)) {

@@ -67,6 +67,12 @@ const HEALTHY: Expected = {
   Progressing: 'True (blue)',
 };
 
+/** This cluster runs no `mkv backup`, so only their promtool cases fire these alerts. */
+const NEED_BACKUP_PROCESSES = new Set([
+  'MatrixKVContinuousBackupLagging',
+  'MatrixKVBackupIncomplete',
+]);
+
 const programs = { prometheus: findProgram('prometheus'), kube: findProgram('kube') };
 const skip = programs.prometheus.skip || programs.kube.skip || findProgram('cc').skip;
 
@@ -302,7 +308,10 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
   test('every alert has fired, and all resolve when the faults end', async (t) => {
     await untilResolved();
     for (const alert of fired) t.diagnostic(alert);
-    assert.deepEqual(new Set([...fired].map((text) => text.split(' ')[0])), new Set(ALERT_NAMES));
+    assert.deepEqual(
+      new Set([...fired].map((text) => text.split(' ')[0])),
+      new Set(ALERT_NAMES.filter((name) => !NEED_BACKUP_PROCESSES.has(name))),
+    );
   });
 
   test('every query of every panel returns data', async (t) => {

@@ -226,6 +226,18 @@ groups:
           summary: A MatrixKV node cannot refresh its users and permissions.
           description: The access policy of {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is {{ $value | humanizeDuration }} old. The node misses revocations, and rejects all users after --auth-max-age.
           runbook: docs/operate/runbook.md#matrixkvaccesspolicystale
+      - alert: MatrixKVContinuousBackupLagging
+        expr: |-
+          max by (namespace, job, keyspace) (matrixkv_backup_follow_lag_seconds) > 60
+          or
+          group by (namespace, job) (last_over_time(matrixkv_backup_follow_keyspaces[1h])) unless on (namespace, job) matrixkv_backup_follow_keyspaces
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: A continuous MatrixKV backup does not keep up.
+          description: The continuous backup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} {{ if $labels.keyspace }}is {{ $value | humanizeDuration }} behind keyspace {{ $labels.keyspace }}{{ else }}has stopped{{ end }}.
+          runbook: docs/operate/runbook.md#matrixkvcontinuousbackuplagging
       - alert: MatrixKVBackupStale
         expr: max by (namespace, name) (last_over_time((matrixkv_operator_backup_condition{type="Stale"})[2m:15s])) == 1
         for: 15m
@@ -235,6 +247,14 @@ groups:
           summary: A MatrixKV backup schedule produces no backups.
           description: MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} has missed two scheduled times, or has never succeeded.
           runbook: docs/operate/runbook.md#matrixkvbackupstale
+      - alert: MatrixKVBackupIncomplete
+        expr: max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_backup_condition{type="Incomplete"})[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: The last MatrixKV backup lacks keyspaces.
+          description: The last backup of MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} could not read all keyspaces.
+          runbook: docs/operate/runbook.md#matrixkvbackupincomplete
       - alert: MatrixKVKeyspaceNotReady
         expr: max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_keyspace_ready)[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 0
         for: 15m
