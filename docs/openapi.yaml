@@ -1754,6 +1754,52 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/amend:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/keyspaceSource'
+      - { name: sequence, in: query, required: true, description: Counts the amendments of the keyspace., schema: { type: integer, minimum: 1 } }
+      - { name: revision, in: query, required: true, description: No key is newer. The keyspace starts above it., schema: { type: integer, minimum: 0 } }
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [keyspaces]
+      operationId: amendKeyspace
+      x-permission: admin
+      summary: Replaces or deletes leases and keys of a loading keyspace
+      description: |
+        The body and its limits are those of a load. A key with version 0 is deleted. A lease with a TTL of 0 ends, unless it still has keys.
+        A repeated `sequence` has no effect, and a gap responds with 412. Needs cluster version 16.
+      requestBody:
+        required: true
+        content:
+          application/octet-stream: {}
+      responses:
+        '204': { description: The changes are stored. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/loaded:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/keyspaceSource'
+      - { name: after, in: query, description: The last key of the previous page., schema: { type: string } }
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: readLoadingKeyspace
+      x-permission: admin
+      summary: Reads one page of a loading keyspace, as it is now
+      description: Needs cluster version 16.
+      responses:
+        '200':
+          description: A page, encoded like that of an open keyspace.
+          content:
+            application/octet-stream: {}
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/keyspaces/{name}/discard:
     parameters:
       - $ref: '#/components/parameters/keyspaceName'

@@ -81,7 +81,7 @@ export function httpKeyspaceService(
     },
     read: async ({ name, after }, limit) => {
       const query =
-        after && `?revision=${after.revision}&after=${toHex(after.lastKey).replace(/../g, '%$&')}`;
+        after && `?revision=${after.revision}&after=${escaped(after.lastKey)}`;
       const body = await call({ method: 'GET', path: `${pathOf(name)}/keys${query ?? ''}` }, limit);
       return decode(() => decodeKeyspacePage(body));
     },
@@ -93,6 +93,16 @@ export function httpKeyspaceService(
       const path = `${pathOf(name)}/load?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path, body: encodeKeyspaceContent(content) }, limit);
     },
+    amend: async ({ name, source, sequence, revision, ...content }, limit) => {
+      const query = `source=${encodeURIComponent(source)}&sequence=${sequence}&revision=${revision}`;
+      const path = `${pathOf(name)}/amend?${query}`;
+      await call({ ...IDEMPOTENT_POST, path, body: encodeKeyspaceContent(content) }, limit);
+    },
+    readLoaded: async ({ name, source, lastKey }, limit) => {
+      const path = `${pathOf(name)}/loaded?source=${encodeURIComponent(source)}&after=${escaped(lastKey)}`;
+      const body = await call({ method: 'GET', path }, limit);
+      return decode(() => decodeKeyspacePage(body));
+    },
     discard: async ({ name, source }, limit) => {
       const path = `${pathOf(name)}/discard?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path }, limit);
@@ -103,6 +113,10 @@ export function httpKeyspaceService(
     },
   };
   return service;
+}
+
+function escaped(key: Uint8Array): string {
+  return toHex(key).replace(/../g, '%$&');
 }
 
 /** A name such as `..` would otherwise select another route. */

@@ -300,6 +300,12 @@ const CALLS: readonly Call[] = [
     status: 204,
   },
   {
+    ...aboutA('POST', `${KEYSPACE}/amend`, '\0'.repeat(8)),
+    url: '/v1/keyspaces/a/amend?source=s&sequence=1&revision=0',
+    status: 204,
+  },
+  { ...aboutA('GET', `${KEYSPACE}/loaded`), url: '/v1/keyspaces/a/loaded?source=s' },
+  {
     method: 'POST',
     path: `${KEYSPACE}/discard`,
     url: '/v1/keyspaces/a/discard?source=s',

@@ -105,7 +105,17 @@ export interface KeyspaceCursor {
   readonly lastKey: Uint8Array;
 }
 
-/** The limits of one `load`. A single key and its value may be as large as the largest request. */
+/** A key with version 0 is deleted. A lease with a TTL of 0 ends, unless it still has keys. */
+export interface KeyspaceAmendment extends KeyspaceContent {
+  readonly name: string;
+  readonly source: string;
+  /** Counts from 1. A repeated number has no effect, and a gap fails with PRECONDITION_FAILED. */
+  readonly sequence: number;
+  /** No key is newer. The keyspace starts above it. */
+  readonly revision: number;
+}
+
+/** The limits of one `load` or `amend`. A single key and its value may be as large as the largest request. */
 export const KEYSPACE_LOAD_BYTES_MAX = 3 * 1024 * 1024;
 export const KEYSPACE_LOAD_ITEMS_MAX = 2000;
 
@@ -146,6 +156,13 @@ export interface KeyspaceService {
     request: KeyspaceContent & { readonly name: string; readonly source: string },
     limit: WaitLimit,
   ): Promise<void>;
+  /** Like `load`, but it replaces and deletes keys and leases. Not for a replacement. */
+  amend(request: KeyspaceAmendment, limit: WaitLimit): Promise<void>;
+  /** The keys after `lastKey`, as a keyspace that is loading from this source has them now. */
+  readLoaded(
+    request: { readonly name: string; readonly source: string; readonly lastKey: Uint8Array },
+    limit: WaitLimit,
+  ): Promise<KeyspacePage>;
   /**
    * Begins to delete a keyspace that is loading from this source. Fails with PRECONDITION_FAILED if
    * it is open or has another source. Idempotent. If an open keyspace has a replacement from this

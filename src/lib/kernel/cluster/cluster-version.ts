@@ -61,6 +61,9 @@ export const READ_ONLY_VERSION = 16;
 /** A keyspace loads a replacement beside its content, and switches to it. */
 export const REPLACEMENT_VERSION = 16;
 
+/** A loading keyspace accepts overwrites and deletes, and can be read, for a live move. */
+export const AMENDMENT_VERSION = 16;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 16;
 

@@ -70,6 +70,7 @@ const FAILURES = {
     'Keyspace {name} is closed until its restore or copy has finished',
   ],
   keyspaceNotLoading: [CODE.failedPrecondition, 'Keyspace {name} is not loading from this source'],
+  amendmentLost: [CODE.failedPrecondition, 'Keyspace {name} has lost an earlier part of its copy'],
   keyspaceDeleting: [CODE.failedPrecondition, 'Keyspace {name} is being deleted'],
   // etcd's clients do not retry this code, and take it for a request that had no effect.
   keyspaceReadOnly: [CODE.failedPrecondition, 'Keyspace {name} is read-only'],

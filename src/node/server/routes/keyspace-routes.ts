@@ -18,6 +18,7 @@ import type {
 import { authorizeKeyspace } from '../../../lib/auth/keyspace-access.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
+import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../lib/kernel/json-reader.ts';
 import { checkBound } from '../limits.ts';
@@ -38,7 +39,7 @@ const SETTINGS = ['quotaBytes', 'retentionMs', 'maxRequestBytes', 'maxTxnOps'];
 const JSON_BYTES_MAX = 4096;
 
 export function keyspaceRoutes(keyspaces: KeyspaceService): Route[] {
-  return [...administrationRoutes(keyspaces), ...contentRoutes(keyspaces)];
+  return [...administrationRoutes(keyspaces), ...contentRoutes(keyspaces), ...moveRoutes(keyspaces)];
 }
 
 function administrationRoutes(keyspaces: KeyspaceService): Route[] {
@@ -181,6 +182,43 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       handle: async (request) => {
         await keyspaces.open(loadOf(request), request.context);
         return emptyResponse(204);
+      },
+    },
+  ];
+}
+
+function moveRoutes(keyspaces: KeyspaceService): Route[] {
+  return [
+    {
+      ...POST,
+      path: '/v1/keyspaces/{name}/amend',
+      permission: 'admin',
+      summary: 'Replaces or deletes leases and keys of a loading keyspace: ?source=&sequence=&revision=',
+      query: ['source', 'sequence', 'revision'],
+      bodyBytesMax: CONTENT_BYTES_MAX,
+      handle: async (request) => {
+        const { query, body, context } = request;
+        const [sequence, revision] = [query.integer('sequence'), query.integer('revision')];
+        if (!sequence || revision === undefined)
+          throw invalid('Parameters sequence, from 1, and revision are required');
+        await keyspaces.amend({ ...loadOf(request), sequence, revision, ...readContent(body) }, context);
+        return emptyResponse(204);
+      },
+    },
+    {
+      ...GET,
+      path: '/v1/keyspaces/{name}/loaded',
+      permission: 'admin',
+      summary: 'Reads one binary page of a loading keyspace: ?source=&after=',
+      query: ['source', 'after'],
+      isRaw: true,
+      handle: (request) => {
+        const lastKey = request.query.bytes('after') ?? EMPTY;
+        checkBound(lastKey);
+        const query = { ...loadOf(request), lastKey };
+        return binaryResponse(request, async () =>
+          encodeKeyspacePage(await keyspaces.readLoaded(query, request.context)),
+        );
       },
     },
   ];

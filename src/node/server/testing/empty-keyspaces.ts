@@ -19,6 +19,8 @@ export const EMPTY_KEYSPACES: KeyspaceService = {
   read: async () => ({ revision: 1, keys: [], isLast: true }),
   leases: async () => [],
   load: accept,
+  amend: accept,
+  readLoaded: async () => ({ revision: 1, keys: [], isLast: true }),
   discard: accept,
   open: accept,
 };

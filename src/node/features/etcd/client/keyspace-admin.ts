@@ -28,6 +28,7 @@ import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
 import {
+  AMENDMENT_VERSION,
   KEYSPACE_VERSION,
   READ_ONLY_VERSION,
   REPLACEMENT_VERSION,
@@ -77,6 +78,7 @@ const FEATURES = {
   discard: { subject: 'Discarding an unfinished keyspace', version: SLICED_VERSION },
   limits: { subject: 'A higher limit on requests', version: REQUEST_LIMITS_VERSION },
   readOnly: { subject: 'A read-only keyspace', version: READ_ONLY_VERSION },
+  amend: { subject: 'A live move', version: AMENDMENT_VERSION },
   replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
 };
 const ZERO = Uint8Array.of(0);
@@ -200,6 +202,25 @@ export class KeyspaceAdmin implements KeyspaceService {
     const leases = content.leases.map((lease) => ({ ...lease, deadline: 0 }));
     const value = { source: checkSource(source), leases, kvs: [...content.keys] };
     await this.#command(name, { case: 'load', value }, limit);
+  }
+
+  async amend({ name, source, keys, ...rest }: RequestOf<'amend'>, limit: WaitLimit): Promise<void> {
+    checkContent({ leases: rest.leases, keys }, 0);
+    const leases = rest.leases.map((lease) => ({ ...lease, deadline: 0 }));
+    const value = { ...rest, source: checkSource(source), leases, kvs: [...keys] };
+    await this.#gate.run('amend', contextOf(name, limit), () =>
+      this.#command(name, { case: 'amend', value }, limit),
+    );
+  }
+
+  readLoaded({ name, source, lastKey }: RequestOf<'readLoaded'>, limit: WaitLimit): Promise<KeyspacePage> {
+    const call = { case: 'loaded', value: { source: checkSource(source), lastKey } } as const;
+    return this.#run(name, limit, async (context) => {
+      const { header, value } = await this.#gate.run('amend', context, () =>
+        this.#options.router.read(call, 'range', context),
+      );
+      return { revision: header.revision, keys: value.kvs, isLast: value.isLast };
+    });
   }
 
   async open({ name, source }: RequestOf<'open'>, limit: WaitLimit): Promise<void> {
@@ -373,7 +394,7 @@ function checkSource(source: string): string {
   throw invalid('The source must have 1 to 256 printable ASCII characters');
 }
 
-function checkContent({ leases, keys }: KeyspaceContent): void {
+function checkContent({ leases, keys }: KeyspaceContent, ttlMin = 1): void {
   const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
   const { maxRequestBytes } = HIGHEST_REQUEST_LIMITS;
   const bytesMax = keys.length === 1 ? maxRequestBytes : KEYSPACE_LOAD_BYTES_MAX;
@@ -383,7 +404,7 @@ function checkContent({ leases, keys }: KeyspaceContent): void {
   }
   if (!keys.every(({ key }) => isWithin(key.length, 1, KEY_BYTES_MAX)))
     throw invalid(`A key must have 1 to ${KEY_BYTES_MAX} bytes`);
-  if (!leases.every(({ id, ttlSeconds }) => id !== 0n && isWithin(ttlSeconds, 1, TTL_SECONDS_MAX)))
+  if (!leases.every(({ id, ttlSeconds }) => id !== 0n && isWithin(ttlSeconds, ttlMin, TTL_SECONDS_MAX)))
     throw invalid('A lease needs an id and a valid TTL');
 }
 

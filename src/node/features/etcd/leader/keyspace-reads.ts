@@ -26,6 +26,7 @@ import { readHistoryPage } from './history-page.ts';
 import type { Housekeeping } from './housekeeping.ts';
 import { type Call, hasReached, type Leader, type Result, respond } from './leader-call.ts';
 import { listLeases, packLeaseIds, timeToLive } from './lease-reads.ts';
+import { readLoadedPage } from './loaded-page.ts';
 import { readRangePage } from './range-page.ts';
 
 export interface KeyspaceReadsOptions extends Pick<StoreContext, 'clock' | 'flushed'> {
@@ -75,7 +76,7 @@ export class KeyspaceReads {
       );
     // A stale replica may have missed the creation of its keyspace.
     if (call.isStaleRead === true && !leader.machine.isOpen) throw leader.notLeader();
-    requireReadable(leader);
+    requireReadable(leader, call.call.case === 'loaded' ? call.call.value.source : undefined);
     budget?.check();
     const { revision } = leader.machine.state;
     let result: Result;
@@ -98,6 +99,12 @@ export class KeyspaceReads {
     switch (type) {
       case 'range':
         return yield* this.#range(leader, value, call);
+      case 'loaded': {
+        const source = { revisions: machine.revisions, flushed: this.#options.flushed };
+        const page = readLoadedPage({ lastKey: value.lastKey, revision }, source);
+        yield page.kvs.length * RECORD_COST + page.totalBytes;
+        return { case: 'range', value: page };
+      }
       case 'history':
         return yield* this.#history(leader, value);
       case 'lease':
@@ -224,7 +231,8 @@ function weigh(leader: Leader, call: Call): WeighedCall {
 }
 
 /** The records of a replica that is removed or replaced disappear. */
-function requireReadable(leader: Leader): void {
+function requireReadable(leader: Leader, loadingSource?: string): void {
   if (!leader.isActive || leader.isInstalling) throw leader.notLeader();
-  leader.machine.requireOpen();
+  if (loadingSource === undefined) leader.machine.requireOpen();
+  else leader.machine.requireLoading(loadingSource);
 }

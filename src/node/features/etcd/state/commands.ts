@@ -6,6 +6,7 @@ import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
 import {
   KeyspaceCommand,
   type KeyspaceCommandInit,
+  type KeyspaceLoad,
   type KeyspaceOutcome,
   type KeyspaceResponse,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
@@ -69,8 +70,16 @@ function isWithinLimits({ session, timestamp = 0, action }: KeyspaceCommand): bo
     return action.value.revision <= START_MAX;
   if (action.case === 'skipTo') return action.value <= START_MAX;
   if (action.case === 'grant') return action.value.ttlSeconds <= TTL_SECONDS_MAX;
-  if (action.case !== 'load') return true;
-  const { leases, kvs } = action.value;
+  if (action.case === 'amend') {
+    const { revision, leases, kvs } = action.value;
+    const puts = kvs.filter(({ version }) => version > 0);
+    const isBelow = puts.every(({ modRevision }) => modRevision <= revision);
+    return revision <= START_MAX && isBelow && isLoadable({ leases, kvs: puts });
+  }
+  return action.case !== 'load' || isLoadable(action.value);
+}
+
+function isLoadable({ leases, kvs }: Omit<KeyspaceLoad, 'source'>): boolean {
   return (
     leases.every(({ ttlSeconds }) => ttlSeconds <= TTL_SECONDS_MAX) &&
     kvs.every(({ key, createRevision, modRevision, version }) => {

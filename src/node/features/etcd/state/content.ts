@@ -117,6 +117,23 @@ export class Content {
     }
   }
 
+  /** Like `import`, but it replaces keys, and deletes keys and leases. */
+  *amend({ source, leases, kvs }: KeyspaceLoad, progress: Progress): Steps<void> {
+    for (const { key } of kvs) {
+      const old = this.revisions.index.latest(toMapKey(key));
+      if (old !== undefined) {
+        this.leases.release(old);
+        this.revisions.erase(old);
+      }
+      yield RECORD_COST + key.length;
+    }
+    const granted = leases.filter(({ ttlSeconds }) => ttlSeconds > 0);
+    const puts = kvs.filter(({ version }) => version > 0);
+    yield* this.import({ source, leases: granted, kvs: puts }, progress);
+    for (const { id, ttlSeconds } of leases)
+      if (ttlSeconds === 0 && this.leases.get(id)?.keys.size === 0) this.leases.delete(id);
+  }
+
   /** Deletes one batch of the history below the revision. */
   *trim(revision: number, progress: Progress, isSliced: boolean): Steps<void> {
     const from = trimmedOf(progress);

@@ -10,6 +10,7 @@ export function indexGrowthOf(action: Action): number {
   switch (action.case) {
     case 'grant':
       return INDEX_ENTRY_BYTES;
+    case 'amend':
     case 'load': {
       const { leases, kvs } = action.value;
       const keyBytes = kvs.reduce((sum, { key }) => sum + key.length, 0);

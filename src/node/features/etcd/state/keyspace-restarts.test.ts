@@ -60,6 +60,16 @@ function randomAction(random: SeededRandom, { state, isPurgingSpare }: KeyspaceM
     case KeyspacePhase.DELETING:
       return { case: 'purge', value: { leases: [lease()] } };
     case KeyspacePhase.LOADING:
+      if (random.below(3) > 0) {
+        const modRevision = state.revision + random.below(3) - 1;
+        const kvs = Array.from({ length: 3 }, () => {
+          const numbers = { createRevision: 1, modRevision, version: pick(0, 1, 2) };
+          return { key: key(), value: value(), lease: pick(0n, id()), ...numbers };
+        });
+        const leases = [lease(), { ...lease(), ttlSeconds: 0 }];
+        const order = { sequence: state.amended + pick(0, 1, 1, 1, 2), revision: modRevision };
+        return { case: 'amend', value: { source: 's', leases, kvs, ...order } };
+      }
       return random.below(4) > 0 ? load('s', revision()) : { case: 'open', value: 's' };
   }
   if (random.below(60) === 0) return { case: 'delete', value: true };

@@ -74,6 +74,11 @@ export class Leases {
     if (lease !== 0n && this.get(lease)?.keys.add(keyId)) this.#keys += 1;
   }
 
+  /** For a key that is erased without a tombstone. */
+  release({ lease, keyId }: Change): void {
+    if (this.get(lease)?.keys.delete(keyId)) this.#keys -= 1;
+  }
+
   overdue(now: number, openedAt: number): readonly Lease[] {
     if (now <= this.#earliest) return [];
     const overdue: Lease[] = [];

@@ -162,13 +162,18 @@ export class Revisions {
     let left = BATCH_CHANGES;
     for (const { changes } of this.index.scan(ALL_KEYS, after(revision))) {
       for (const change of changes) {
-        this.#countLive(change, -1);
-        this.#drop(change);
+        this.erase(change);
         yield RECORD_COST;
         left -= 1;
         if (left === 0) return;
       }
     }
+  }
+
+  /** Removes a key that has no history, without a tombstone. */
+  erase(change: Change): void {
+    this.#countLive(change, -1);
+    this.#drop(change);
   }
 
   #countBefore(position: Position): number {

@@ -81,6 +81,8 @@ export interface KeyspaceRequest {
     | { case: 'split'; value: boolean }
     /** It needs cluster version 15. */
     | { case: 'group'; value: KeyspaceWriteGroup }
+    /** It needs cluster version 16. */
+    | { case: 'loaded'; value: KeyspaceLoadedRange }
     | { case: undefined; value?: undefined };
 }
 
@@ -96,6 +98,7 @@ export interface KeyspaceRequestInit {
     | { readonly case: 'describe'; readonly value: boolean }
     | { readonly case: 'split'; readonly value: boolean }
     | { readonly case: 'group'; readonly value: KeyspaceWriteGroupInit }
+    | { readonly case: 'loaded'; readonly value: KeyspaceLoadedRangeInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -133,6 +136,9 @@ export function writeKeyspaceRequest(writer: MessageWriter, message: KeyspaceReq
       break;
     case 'group':
       writer.message(12, message.call.value, writeKeyspaceWriteGroup);
+      break;
+    case 'loaded':
+      writer.message(20, message.call.value, writeKeyspaceLoadedRange);
       break;
   }
   writer.string(1, message.name);
@@ -207,6 +213,16 @@ export function readKeyspaceRequest(
             reader,
             reader.end(),
             message.call.case === 'group' ? message.call.value : undefined,
+          ),
+        };
+        break;
+      case 20:
+        message.call = {
+          case: 'loaded',
+          value: readKeyspaceLoadedRange(
+            reader,
+            reader.end(),
+            message.call.case === 'loaded' ? message.call.value : undefined,
           ),
         };
         break;
@@ -620,6 +636,51 @@ export function readKeyspaceRange(
         break;
       case 7:
         message.neededRevision = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** The next page of a keyspace that is loading from this source. */
+export interface KeyspaceLoadedRange {
+  source: string;
+  lastKey: Uint8Array;
+}
+
+export interface KeyspaceLoadedRangeInit {
+  readonly source?: string | undefined;
+  readonly lastKey?: Uint8Array | undefined;
+}
+
+export const KeyspaceLoadedRange: MessageCodec<KeyspaceLoadedRangeInit, KeyspaceLoadedRange> =
+  messageCodec('matrixkv.v1.KeyspaceLoadedRange', {
+    write: writeKeyspaceLoadedRange,
+    read: readKeyspaceLoadedRange,
+  });
+
+export function writeKeyspaceLoadedRange(
+  writer: MessageWriter,
+  message: KeyspaceLoadedRangeInit,
+): void {
+  writer.bytes(2, message.lastKey);
+  writer.string(1, message.source);
+}
+
+export function readKeyspaceLoadedRange(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceLoadedRange = { source: '', lastKey: EMPTY },
+): KeyspaceLoadedRange {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.source = reader.string();
+        break;
+      case 2:
+        message.lastKey = reader.bytes();
         break;
       default:
         reader.skip();
@@ -1138,6 +1199,8 @@ export interface KeyspaceCommand {
     | { case: 'replace'; value: KeyspaceReplace }
     /** Like `purge`, for a spare content that has no source. */
     | { case: 'purgeSpare'; value: KeyspaceLeases }
+    /** It needs cluster version 16. */
+    | { case: 'amend'; value: KeyspaceAmendment }
     | { case: undefined; value?: undefined };
   /**
    * Set from cluster version 12 on, when every replica can apply a command in slices. A delete may
@@ -1172,6 +1235,7 @@ export interface KeyspaceCommandInit {
     | { readonly case: 'discard'; readonly value: string }
     | { readonly case: 'replace'; readonly value: KeyspaceReplaceInit }
     | { readonly case: 'purgeSpare'; readonly value: KeyspaceLeasesInit }
+    | { readonly case: 'amend'; readonly value: KeyspaceAmendmentInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly isSliced?: boolean | undefined;
@@ -1237,6 +1301,9 @@ export function writeKeyspaceCommand(writer: MessageWriter, message: KeyspaceCom
       break;
     case 'purgeSpare':
       writer.message(22, message.action.value, writeKeyspaceLeases);
+      break;
+    case 'amend':
+      writer.message(23, message.action.value, writeKeyspaceAmendment);
       break;
   }
   if (message.timestamp !== undefined) writer.presentUint64(2, message.timestamp);
@@ -1366,6 +1433,16 @@ export function readKeyspaceCommand(
             reader,
             reader.end(),
             message.action.case === 'purgeSpare' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      case 23:
+        message.action = {
+          case: 'amend',
+          value: readKeyspaceAmendment(
+            reader,
+            reader.end(),
+            message.action.case === 'amend' ? message.action.value : undefined,
           ),
         };
         break;
@@ -1603,6 +1680,73 @@ export function readKeyspaceLoad(
   return message;
 }
 
+/** Changes a loading keyspace (ADR 0075). */
+export interface KeyspaceAmendment {
+  source: string;
+  /** A TTL of 0 ends a lease, unless it has keys. */
+  leases: KeyspaceLease[];
+  /** They replace the loaded ones. The version of a deleted key is 0. */
+  kvs: KeyValue[];
+  /** Counts the amendments from 1. */
+  sequence: number;
+  /** The keyspace starts above it. */
+  revision: number;
+}
+
+export interface KeyspaceAmendmentInit {
+  readonly source?: string | undefined;
+  readonly leases?: readonly KeyspaceLeaseInit[] | undefined;
+  readonly kvs?: readonly KeyValueInit[] | undefined;
+  readonly sequence?: number | undefined;
+  readonly revision?: number | undefined;
+}
+
+export const KeyspaceAmendment: MessageCodec<KeyspaceAmendmentInit, KeyspaceAmendment> =
+  messageCodec('matrixkv.v1.KeyspaceAmendment', {
+    write: writeKeyspaceAmendment,
+    read: readKeyspaceAmendment,
+  });
+
+export function writeKeyspaceAmendment(
+  writer: MessageWriter,
+  message: KeyspaceAmendmentInit,
+): void {
+  writer.uint64(5, message.revision);
+  writer.uint64(4, message.sequence);
+  writer.messages(3, message.kvs, writeKeyValue);
+  writer.messages(2, message.leases, writeKeyspaceLease);
+  writer.string(1, message.source);
+}
+
+export function readKeyspaceAmendment(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceAmendment = { source: '', leases: [], kvs: [], sequence: 0, revision: 0 },
+): KeyspaceAmendment {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.source = reader.string();
+        break;
+      case 2:
+        message.leases.push(readKeyspaceLease(reader, reader.end()));
+        break;
+      case 3:
+        message.kvs.push(readKeyValue(reader, reader.end()));
+        break;
+      case 4:
+        message.sequence = reader.uint64();
+        break;
+      case 5:
+        message.revision = reader.uint64();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 /** The messages below are also stored as records. */
 export interface KeyspaceState {
   phase: KeyspacePhase;
@@ -1638,6 +1782,8 @@ export interface KeyspaceState {
   spare: KeyspaceSpare | undefined;
   /** The source of the last replacement that was given up. It can be the same as `source`. */
   discardedSource: string;
+  /** The sequence number of the last amendment. */
+  amended: number;
 }
 
 export interface KeyspaceStateInit {
@@ -1660,6 +1806,7 @@ export interface KeyspaceStateInit {
   readonly lastGeneration?: number | undefined;
   readonly spare?: KeyspaceSpareInit | undefined;
   readonly discardedSource?: string | undefined;
+  readonly amended?: number | undefined;
 }
 
 export const KeyspaceState: MessageCodec<KeyspaceStateInit, KeyspaceState> = messageCodec(
@@ -1668,6 +1815,7 @@ export const KeyspaceState: MessageCodec<KeyspaceStateInit, KeyspaceState> = mes
 );
 
 export function writeKeyspaceState(writer: MessageWriter, message: KeyspaceStateInit): void {
+  writer.uint64(20, message.amended);
   writer.string(19, message.discardedSource);
   writer.message(18, message.spare, writeKeyspaceSpare);
   writer.uint32(17, message.lastGeneration);
@@ -1712,6 +1860,7 @@ export function readKeyspaceState(
     lastGeneration: 0,
     spare: undefined,
     discardedSource: '',
+    amended: 0,
   },
 ): KeyspaceState {
   while (reader.isBefore(end)) {
@@ -1772,6 +1921,9 @@ export function readKeyspaceState(
         break;
       case 19:
         message.discardedSource = reader.string();
+        break;
+      case 20:
+        message.amended = reader.uint64();
         break;
       default:
         reader.skip();
@@ -1969,6 +2121,6 @@ export function readKeyspaceLease(
 
 export const KEYSPACE_PROTO: ProtoFile = {
   descriptor:
-    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIroDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXQSNwoFZ3JvdXAYDCABKAsyHy5tYXRyaXhrdi52MS5LZXlzcGFjZVdyaXRlR3JvdXBIAFIFZ3JvdXBCBgoEY2FsbCLVBAoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbhIdCglsZWFzZV9pZHMYCiABKAxIAFIIbGVhc2VJZHMSOwoIb3V0Y29tZXMYDCABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVzSABSCG91dGNvbWVzQggKBnJlc3VsdCJIChJLZXlzcGFjZVdyaXRlR3JvdXASMgoGd3JpdGVzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VXcml0ZVIGd3JpdGVzIlEKDUtleXNwYWNlV3JpdGUSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SEAoDdHhuGAIgASgMUgN0eG4iLgoQS2V5c3BhY2VPdXRjb21lcxIaCghvdXRjb21lcxgBIAMoDFIIb3V0Y29tZXMiUQoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SIQoMc3ViX3JldmlzaW9uGAIgASgEUgtzdWJSZXZpc2lvbiKXAgoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5EiEKDGlzX3Jlc3RhcnRlZBgFIAEoCFILaXNSZXN0YXJ0ZWQSFgoGcmVhZGVyGAYgASgEUgZyZWFkZXISJwoPbmVlZGVkX3JldmlzaW9uGAcgASgEUg5uZWVkZWRSZXZpc2lvbiLAAQoRS2V5c3BhY2VSYW5nZVBhZ2USIgoDa3ZzGAEgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMSFwoHaXNfbGFzdBgCIAEoCFIGaXNMYXN0EhQKBWNvdW50GAMgASgEUgVjb3VudBISCgRtb3JlGAQgASgIUgRtb3JlEh8KC3RvdGFsX2J5dGVzGAUgASgEUgp0b3RhbEJ5dGVzEiMKDWVuY29kZWRfYnl0ZXMYBiABKARSDGVuY29kZWRCeXRlcyK5AQoPS2V5c3BhY2VIaXN0b3J5EjEKBGZyb20YASABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUgRmcm9tEiMKDWxhc3RfcmV2aXNpb24YAiABKARSDGxhc3RSZXZpc2lvbhI2CgV3YXRjaBgDIAEoCzIgLmV0Y2RzZXJ2ZXJwYi5XYXRjaENyZWF0ZVJlcXVlc3RSBXdhdGNoEhYKBnJlYWRlchgEIAEoBFIGcmVhZGVyIo0BChNLZXlzcGFjZUhpc3RvcnlQYWdlEiUKBmV2ZW50cxgBIAMoCzINLm12Y2NwYi5FdmVudFIGZXZlbnRzEjEKBG5leHQYAiABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVBvc2l0aW9uUgRuZXh0EhwKCWNvbXBhY3RlZBgDIAEoBFIJY29tcGFjdGVkIkQKDktleXNwYWNlTGVhc2VzEjIKBmxlYXNlcxgBIAMoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VSBmxlYXNlcyL+AwoTS2V5c3BhY2VEZXNjcmlwdGlvbhISCgRuYW1lGAEgASgJUgRuYW1lEjAKBXN0YXRlGAIgASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZVIFc3RhdGUSHQoKc2l6ZV9ieXRlcxgDIAEoBFIJc2l6ZUJ5dGVzEh0KCmxpdmVfYnl0ZXMYBCABKARSCWxpdmVCeXRlcxISCgRrZXlzGAUgASgEUgRrZXlzEhYKBmxlYXNlcxgGIAEoBFIGbGVhc2VzEhkKCHNoYXJkX2lkGAcgASgEUgdzaGFyZElkEiYKD2xlYWRlcl9zdG9yZV9pZBgIIAEoBFINbGVhZGVyU3RvcmVJZBIjCg1hcHBsaWVkX2luZGV4GAkgASgEUgxhcHBsaWVkSW5kZXgSKgoRbGFyZ2VzdF9wdXRfYnl0ZXMYCiABKA1SD2xhcmdlc3RQdXRCeXRlcxIXCgdpc19mdWxsGA8gASgIUgZpc0Z1bGwSEgoEZnVsbBgQIAMoCVIEZnVsbBIkCgtpbmRleF9ieXRlcxgRIAEoBEgAUgppbmRleEJ5dGVziAEBEh0KCnNwYXJlX2tleXMYEiABKARSCXNwYXJlS2V5cxIhCgxzcGFyZV9sZWFzZXMYEyABKARSC3NwYXJlTGVhc2VzQg4KDF9pbmRleF9ieXRlcyISChBFdGNkUG9ydHNSZXF1ZXN0IlQKEUV0Y2RQb3J0c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSKwoFcG9ydHMYAiADKAsyFS5tYXRyaXhrdi52MS5FdGNkUG9ydFIFcG9ydHMiTgoIRXRjZFBvcnQSEgoEaG9zdBgBIAEoCVIEaG9zdBISCgRwb3J0GAIgASgNUgRwb3J0EhoKCGtleXNwYWNlGAMgASgJUghrZXlzcGFjZSLdBgoPS2V5c3BhY2VDb21tYW5kEi4KB3Nlc3Npb24YASABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uEiEKCXRpbWVzdGFtcBgCIAEoBEgBUgl0aW1lc3RhbXCIAQESEgoDdHhuGAMgASgMSABSA3R4bhIaCgdjb21wYWN0GAQgASgDSABSB2NvbXBhY3QSMgoFZ3JhbnQYBSABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlSABSBWdyYW50EhoKBXJlbmV3GAYgASgDQgIwAUgAUgVyZW5ldxIcCgZyZXZva2UYByABKANCAjABSABSBnJldm9rZRI1CgZleHBpcmUYCCABKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlc0gAUgZleHBpcmUSFAoEdHJpbRgJIAEoBEgAUgR0cmltEjQKBmNyZWF0ZRgKIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3RhdGVIAFIGY3JlYXRlEj0KCWNvbmZpZ3VyZRgLIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlU2V0dGluZ3NIAFIJY29uZmlndXJlEi8KBGxvYWQYDCABKAsyGS5tYXRyaXhrdi52MS5LZXlzcGFjZUxvYWRIAFIEbG9hZBIUCgRvcGVuGA0gASgJSABSBG9wZW4SGAoGZGVsZXRlGA4gASgISABSBmRlbGV0ZRIzCgVwdXJnZRgPIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBXB1cmdlEhkKB3NraXBfdG8YESABKARIAFIGc2tpcFRvEhoKB2Rpc2NhcmQYEiABKAlIAFIHZGlzY2FyZBI4CgdyZXBsYWNlGBUgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VSZXBsYWNlSABSB3JlcGxhY2USPgoLcHVyZ2Vfc3BhcmUYFiABKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlc0gAUgpwdXJnZVNwYXJlEhsKCWlzX3NsaWNlZBgQIAEoCFIIaXNTbGljZWQSGwoJaXNfZXhlbXB0GBQgASgIUghpc0V4ZW1wdEIICgZhY3Rpb25CDAoKX3RpbWVzdGFtcCKeAQoPS2V5c3BhY2VPdXRjb21lEhgKB2ZhaWx1cmUYASABKAlSB2ZhaWx1cmUSGgoIcmV2aXNpb24YAiABKARSCHJldmlzaW9uEhoKCGJyYW5jaGVzGAMgAygIUghicmFuY2hlcxIYCgdjaGFuZ2VzGAQgAygEUgdjaGFuZ2VzEh8KC3R0bF9zZWNvbmRzGAUgASgEUgp0dGxTZWNvbmRzIq0CChBLZXlzcGFjZVNldHRpbmdzEiQKC3F1b3RhX2J5dGVzGAEgASgESABSCnF1b3RhQnl0ZXOIAQESJgoMcmV0ZW50aW9uX21zGAIgASgESAFSC3JldGVudGlvbk1ziAEBEi8KEW1heF9yZXF1ZXN0X2J5dGVzGAMgASgNSAJSD21heFJlcXVlc3RCeXRlc4gBARIjCgttYXhfdHhuX29wcxgEIAEoDUgDUgltYXhUeG5PcHOIAQESIAoJcmVhZF9vbmx5GAUgASgISARSCHJlYWRPbmx5iAEBQg4KDF9xdW90YV9ieXRlc0IPCg1fcmV0ZW50aW9uX21zQhQKEl9tYXhfcmVxdWVzdF9ieXRlc0IOCgxfbWF4X3R4bl9vcHNCDAoKX3JlYWRfb25seSKAAQoPS2V5c3BhY2VSZXBsYWNlEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhI5CghzZXR0aW5ncxgDIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlU2V0dGluZ3NSCHNldHRpbmdzIn4KDEtleXNwYWNlTG9hZBIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRIyCgZsZWFzZXMYAiADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMSIgoDa3ZzGAMgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMilwUKDUtleXNwYWNlU3RhdGUSMAoFcGhhc2UYASABKA4yGi5tYXRyaXhrdi52MS5LZXlzcGFjZVBoYXNlUgVwaGFzZRISCgJpZBgCIAEoBEICMAFSAmlkEhYKBnNvdXJjZRgDIAEoCVIGc291cmNlEh8KC3F1b3RhX2J5dGVzGAQgASgEUgpxdW90YUJ5dGVzEiEKDHJldGVudGlvbl9tcxgFIAEoBFILcmV0ZW50aW9uTXMSGgoIcmV2aXNpb24YBiABKARSCHJldmlzaW9uEhwKCWNvbXBhY3RlZBgHIAEoBFIJY29tcGFjdGVkEhgKB3RyaW1tZWQYCCABKARSB3RyaW1tZWQSFgoGbG9hZGVkGAkgASgEUgZsb2FkZWQSGwoJb3BlbmVkX2F0GAogASgEUghvcGVuZWRBdBIjCg1zZXNzaW9uX2Zsb29yGAsgASgMUgxzZXNzaW9uRmxvb3ISJwoPdHJpbW1lZF9jaGFuZ2VzGAwgASgEUg50cmltbWVkQ2hhbmdlcxIqChFtYXhfcmVxdWVzdF9ieXRlcxgNIAEoDVIPbWF4UmVxdWVzdEJ5dGVzEh4KC21heF90eG5fb3BzGA4gASgNUgltYXhUeG5PcHMSGwoJcmVhZF9vbmx5GA8gASgIUghyZWFkT25seRIeCgpnZW5lcmF0aW9uGBAgASgNUgpnZW5lcmF0aW9uEicKD2xhc3RfZ2VuZXJhdGlvbhgRIAEoDVIObGFzdEdlbmVyYXRpb24SMAoFc3BhcmUYEiABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVNwYXJlUgVzcGFyZRIpChBkaXNjYXJkZWRfc291cmNlGBMgASgJUg9kaXNjYXJkZWRTb3VyY2Ui+QEKDUtleXNwYWNlU3BhcmUSFgoGc291cmNlGAEgASgJUgZzb3VyY2USOQoIc2V0dGluZ3MYAiABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVNldHRpbmdzUghzZXR0aW5ncxIeCgpnZW5lcmF0aW9uGAMgASgNUgpnZW5lcmF0aW9uEhoKCHJldmlzaW9uGAQgASgEUghyZXZpc2lvbhIYCgd0cmltbWVkGAUgASgEUgd0cmltbWVkEicKD3RyaW1tZWRfY2hhbmdlcxgGIAEoBFIOdHJpbW1lZENoYW5nZXMSFgoGbG9hZGVkGAcgASgEUgZsb2FkZWQioAEKDktleXNwYWNlQ2hhbmdlEhAKA2tleRgBIAEoDFIDa2V5EicKD2NyZWF0ZV9yZXZpc2lvbhgCIAEoBFIOY3JlYXRlUmV2aXNpb24SGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbhIYCgVsZWFzZRgEIAEoA0ICMAFSBWxlYXNlEh8KC3ZhbHVlX2J5dGVzGAUgASgEUgp2YWx1ZUJ5dGVzImAKDUtleXNwYWNlTGVhc2USEgoCaWQYASABKANCAjABUgJpZBIfCgt0dGxfc2Vjb25kcxgCIAEoBFIKdHRsU2Vjb25kcxIaCghkZWFkbGluZRgDIAEoBFIIZGVhZGxpbmUqgQEKDUtleXNwYWNlUGhhc2USHgoaS0VZU1BBQ0VfUEhBU0VfVU5TUEVDSUZJRUQQABIaChZLRVlTUEFDRV9QSEFTRV9MT0FESU5HEAESFwoTS0VZU1BBQ0VfUEhBU0VfT1BFThACEhsKF0tFWVNQQUNFX1BIQVNFX0RFTEVUSU5HEANCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
+    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIvYDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXQSNwoFZ3JvdXAYDCABKAsyHy5tYXRyaXhrdi52MS5LZXlzcGFjZVdyaXRlR3JvdXBIAFIFZ3JvdXASOgoGbG9hZGVkGBQgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VMb2FkZWRSYW5nZUgAUgZsb2FkZWRCBgoEY2FsbCLVBAoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbhIdCglsZWFzZV9pZHMYCiABKAxIAFIIbGVhc2VJZHMSOwoIb3V0Y29tZXMYDCABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVzSABSCG91dGNvbWVzQggKBnJlc3VsdCJIChJLZXlzcGFjZVdyaXRlR3JvdXASMgoGd3JpdGVzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VXcml0ZVIGd3JpdGVzIlEKDUtleXNwYWNlV3JpdGUSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SEAoDdHhuGAIgASgMUgN0eG4iLgoQS2V5c3BhY2VPdXRjb21lcxIaCghvdXRjb21lcxgBIAMoDFIIb3V0Y29tZXMiUQoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SIQoMc3ViX3JldmlzaW9uGAIgASgEUgtzdWJSZXZpc2lvbiKXAgoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5EiEKDGlzX3Jlc3RhcnRlZBgFIAEoCFILaXNSZXN0YXJ0ZWQSFgoGcmVhZGVyGAYgASgEUgZyZWFkZXISJwoPbmVlZGVkX3JldmlzaW9uGAcgASgEUg5uZWVkZWRSZXZpc2lvbiJIChNLZXlzcGFjZUxvYWRlZFJhbmdlEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEhkKCGxhc3Rfa2V5GAIgASgMUgdsYXN0S2V5IsABChFLZXlzcGFjZVJhbmdlUGFnZRIiCgNrdnMYASADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cxIXCgdpc19sYXN0GAIgASgIUgZpc0xhc3QSFAoFY291bnQYAyABKARSBWNvdW50EhIKBG1vcmUYBCABKAhSBG1vcmUSHwoLdG90YWxfYnl0ZXMYBSABKARSCnRvdGFsQnl0ZXMSIwoNZW5jb2RlZF9ieXRlcxgGIAEoBFIMZW5jb2RlZEJ5dGVzIrkBCg9LZXlzcGFjZUhpc3RvcnkSMQoEZnJvbRgBIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SBGZyb20SIwoNbGFzdF9yZXZpc2lvbhgCIAEoBFIMbGFzdFJldmlzaW9uEjYKBXdhdGNoGAMgASgLMiAuZXRjZHNlcnZlcnBiLldhdGNoQ3JlYXRlUmVxdWVzdFIFd2F0Y2gSFgoGcmVhZGVyGAQgASgEUgZyZWFkZXIijQEKE0tleXNwYWNlSGlzdG9yeVBhZ2USJQoGZXZlbnRzGAEgAygLMg0ubXZjY3BiLkV2ZW50UgZldmVudHMSMQoEbmV4dBgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SBG5leHQSHAoJY29tcGFjdGVkGAMgASgEUgljb21wYWN0ZWQiRAoOS2V5c3BhY2VMZWFzZXMSMgoGbGVhc2VzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZVIGbGVhc2VzIv4DChNLZXlzcGFjZURlc2NyaXB0aW9uEhIKBG5hbWUYASABKAlSBG5hbWUSMAoFc3RhdGUYAiABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVN0YXRlUgVzdGF0ZRIdCgpzaXplX2J5dGVzGAMgASgEUglzaXplQnl0ZXMSHQoKbGl2ZV9ieXRlcxgEIAEoBFIJbGl2ZUJ5dGVzEhIKBGtleXMYBSABKARSBGtleXMSFgoGbGVhc2VzGAYgASgEUgZsZWFzZXMSGQoIc2hhcmRfaWQYByABKARSB3NoYXJkSWQSJgoPbGVhZGVyX3N0b3JlX2lkGAggASgEUg1sZWFkZXJTdG9yZUlkEiMKDWFwcGxpZWRfaW5kZXgYCSABKARSDGFwcGxpZWRJbmRleBIqChFsYXJnZXN0X3B1dF9ieXRlcxgKIAEoDVIPbGFyZ2VzdFB1dEJ5dGVzEhcKB2lzX2Z1bGwYDyABKAhSBmlzRnVsbBISCgRmdWxsGBAgAygJUgRmdWxsEiQKC2luZGV4X2J5dGVzGBEgASgESABSCmluZGV4Qnl0ZXOIAQESHQoKc3BhcmVfa2V5cxgSIAEoBFIJc3BhcmVLZXlzEiEKDHNwYXJlX2xlYXNlcxgTIAEoBFILc3BhcmVMZWFzZXNCDgoMX2luZGV4X2J5dGVzIhIKEEV0Y2RQb3J0c1JlcXVlc3QiVAoRRXRjZFBvcnRzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIrCgVwb3J0cxgCIAMoCzIVLm1hdHJpeGt2LnYxLkV0Y2RQb3J0UgVwb3J0cyJOCghFdGNkUG9ydBISCgRob3N0GAEgASgJUgRob3N0EhIKBHBvcnQYAiABKA1SBHBvcnQSGgoIa2V5c3BhY2UYAyABKAlSCGtleXNwYWNlIpUHCg9LZXlzcGFjZUNvbW1hbmQSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SIQoJdGltZXN0YW1wGAIgASgESAFSCXRpbWVzdGFtcIgBARISCgN0eG4YAyABKAxIAFIDdHhuEhoKB2NvbXBhY3QYBCABKANIAFIHY29tcGFjdBIyCgVncmFudBgFIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VIAFIFZ3JhbnQSGgoFcmVuZXcYBiABKANCAjABSABSBXJlbmV3EhwKBnJldm9rZRgHIAEoA0ICMAFIAFIGcmV2b2tlEjUKBmV4cGlyZRgIIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBmV4cGlyZRIUCgR0cmltGAkgASgESABSBHRyaW0SNAoGY3JlYXRlGAogASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZUgAUgZjcmVhdGUSPQoJY29uZmlndXJlGAsgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VTZXR0aW5nc0gAUgljb25maWd1cmUSLwoEbG9hZBgMIAEoCzIZLm1hdHJpeGt2LnYxLktleXNwYWNlTG9hZEgAUgRsb2FkEhQKBG9wZW4YDSABKAlIAFIEb3BlbhIYCgZkZWxldGUYDiABKAhIAFIGZGVsZXRlEjMKBXB1cmdlGA8gASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIFcHVyZ2USGQoHc2tpcF90bxgRIAEoBEgAUgZza2lwVG8SGgoHZGlzY2FyZBgSIAEoCUgAUgdkaXNjYXJkEjgKB3JlcGxhY2UYFSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZVJlcGxhY2VIAFIHcmVwbGFjZRI+CgtwdXJnZV9zcGFyZRgWIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSCnB1cmdlU3BhcmUSNgoFYW1lbmQYFyABKAsyHi5tYXRyaXhrdi52MS5LZXlzcGFjZUFtZW5kbWVudEgAUgVhbWVuZBIbCglpc19zbGljZWQYECABKAhSCGlzU2xpY2VkEhsKCWlzX2V4ZW1wdBgUIAEoCFIIaXNFeGVtcHRCCAoGYWN0aW9uQgwKCl90aW1lc3RhbXAingEKD0tleXNwYWNlT3V0Y29tZRIYCgdmYWlsdXJlGAEgASgJUgdmYWlsdXJlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhIaCghicmFuY2hlcxgDIAMoCFIIYnJhbmNoZXMSGAoHY2hhbmdlcxgEIAMoBFIHY2hhbmdlcxIfCgt0dGxfc2Vjb25kcxgFIAEoBFIKdHRsU2Vjb25kcyKtAgoQS2V5c3BhY2VTZXR0aW5ncxIkCgtxdW90YV9ieXRlcxgBIAEoBEgAUgpxdW90YUJ5dGVziAEBEiYKDHJldGVudGlvbl9tcxgCIAEoBEgBUgtyZXRlbnRpb25Nc4gBARIvChFtYXhfcmVxdWVzdF9ieXRlcxgDIAEoDUgCUg9tYXhSZXF1ZXN0Qnl0ZXOIAQESIwoLbWF4X3R4bl9vcHMYBCABKA1IA1IJbWF4VHhuT3BziAEBEiAKCXJlYWRfb25seRgFIAEoCEgEUghyZWFkT25seYgBAUIOCgxfcXVvdGFfYnl0ZXNCDwoNX3JldGVudGlvbl9tc0IUChJfbWF4X3JlcXVlc3RfYnl0ZXNCDgoMX21heF90eG5fb3BzQgwKCl9yZWFkX29ubHkigAEKD0tleXNwYWNlUmVwbGFjZRIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRIaCghyZXZpc2lvbhgCIAEoBFIIcmV2aXNpb24SOQoIc2V0dGluZ3MYAyABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVNldHRpbmdzUghzZXR0aW5ncyJ+CgxLZXlzcGFjZUxvYWQSFgoGc291cmNlGAEgASgJUgZzb3VyY2USMgoGbGVhc2VzGAIgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZVIGbGVhc2VzEiIKA2t2cxgDIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZVIDa3ZzIrsBChFLZXlzcGFjZUFtZW5kbWVudBIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRIyCgZsZWFzZXMYAiADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMSIgoDa3ZzGAMgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMSGgoIc2VxdWVuY2UYBCABKARSCHNlcXVlbmNlEhoKCHJldmlzaW9uGAUgASgEUghyZXZpc2lvbiKxBQoNS2V5c3BhY2VTdGF0ZRIwCgVwaGFzZRgBIAEoDjIaLm1hdHJpeGt2LnYxLktleXNwYWNlUGhhc2VSBXBoYXNlEhIKAmlkGAIgASgEQgIwAVICaWQSFgoGc291cmNlGAMgASgJUgZzb3VyY2USHwoLcXVvdGFfYnl0ZXMYBCABKARSCnF1b3RhQnl0ZXMSIQoMcmV0ZW50aW9uX21zGAUgASgEUgtyZXRlbnRpb25NcxIaCghyZXZpc2lvbhgGIAEoBFIIcmV2aXNpb24SHAoJY29tcGFjdGVkGAcgASgEUgljb21wYWN0ZWQSGAoHdHJpbW1lZBgIIAEoBFIHdHJpbW1lZBIWCgZsb2FkZWQYCSABKARSBmxvYWRlZBIbCglvcGVuZWRfYXQYCiABKARSCG9wZW5lZEF0EiMKDXNlc3Npb25fZmxvb3IYCyABKAxSDHNlc3Npb25GbG9vchInCg90cmltbWVkX2NoYW5nZXMYDCABKARSDnRyaW1tZWRDaGFuZ2VzEioKEW1heF9yZXF1ZXN0X2J5dGVzGA0gASgNUg9tYXhSZXF1ZXN0Qnl0ZXMSHgoLbWF4X3R4bl9vcHMYDiABKA1SCW1heFR4bk9wcxIbCglyZWFkX29ubHkYDyABKAhSCHJlYWRPbmx5Eh4KCmdlbmVyYXRpb24YECABKA1SCmdlbmVyYXRpb24SJwoPbGFzdF9nZW5lcmF0aW9uGBEgASgNUg5sYXN0R2VuZXJhdGlvbhIwCgVzcGFyZRgSIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlU3BhcmVSBXNwYXJlEikKEGRpc2NhcmRlZF9zb3VyY2UYEyABKAlSD2Rpc2NhcmRlZFNvdXJjZRIYCgdhbWVuZGVkGBQgASgEUgdhbWVuZGVkIvkBCg1LZXlzcGFjZVNwYXJlEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEjkKCHNldHRpbmdzGAIgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VTZXR0aW5nc1IIc2V0dGluZ3MSHgoKZ2VuZXJhdGlvbhgDIAEoDVIKZ2VuZXJhdGlvbhIaCghyZXZpc2lvbhgEIAEoBFIIcmV2aXNpb24SGAoHdHJpbW1lZBgFIAEoBFIHdHJpbW1lZBInCg90cmltbWVkX2NoYW5nZXMYBiABKARSDnRyaW1tZWRDaGFuZ2VzEhYKBmxvYWRlZBgHIAEoBFIGbG9hZGVkIqABCg5LZXlzcGFjZUNoYW5nZRIQCgNrZXkYASABKAxSA2tleRInCg9jcmVhdGVfcmV2aXNpb24YAiABKARSDmNyZWF0ZVJldmlzaW9uEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SGAoFbGVhc2UYBCABKANCAjABUgVsZWFzZRIfCgt2YWx1ZV9ieXRlcxgFIAEoBFIKdmFsdWVCeXRlcyJgCg1LZXlzcGFjZUxlYXNlEhIKAmlkGAEgASgDQgIwAVICaWQSHwoLdHRsX3NlY29uZHMYAiABKARSCnR0bFNlY29uZHMSGgoIZGVhZGxpbmUYAyABKARSCGRlYWRsaW5lKoEBCg1LZXlzcGFjZVBoYXNlEh4KGktFWVNQQUNFX1BIQVNFX1VOU1BFQ0lGSUVEEAASGgoWS0VZU1BBQ0VfUEhBU0VfTE9BRElORxABEhcKE0tFWVNQQUNFX1BIQVNFX09QRU4QAhIbChdLRVlTUEFDRV9QSEFTRV9ERUxFVElORxADQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
   imports: [MVCC_PROTO, RPC_PROTO, SHARD_PROTO],
 };
