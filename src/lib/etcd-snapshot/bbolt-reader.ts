@@ -2,7 +2,7 @@
 // offset, length or page number. All methods throw DecodeError.
 
 import { DecodeError } from '../kernel/byte-codec.ts';
-import { compareBytes, toMapKey, view } from '../kernel/bytes.ts';
+import { compareBytes, toMapKey } from '../kernel/bytes.ts';
 import {
   BUCKET_BYTES,
   BUCKET_FLAG,
@@ -19,8 +19,8 @@ import {
 
 export interface FileBytes {
   readonly size: number;
-  /** The range is within the size. */
-  read(offset: number, length: number): Buffer;
+  /** Fills the buffer and returns it. The range is within the size. */
+  read(offset: number, into: Buffer): Buffer;
 }
 
 interface Element extends Entry {
@@ -31,6 +31,8 @@ interface Element extends Entry {
 interface Walk {
   pages: number;
   lastKey?: Uint8Array;
+  /** The memory of the current page at each depth. V8 would free new buffers far too late. */
+  readonly buffers: Buffer[];
 }
 
 /** bbolt uses the page size of the operating system. */
@@ -46,16 +48,17 @@ export class BboltReader {
 
   constructor(file: FileBytes) {
     this.#file = file;
-    const first = readMeta(this.#read(0, META_BYTES));
+    const first = readMeta(this.#read(0, Buffer.alloc(META_BYTES)));
     const { pageBytes } = first;
     if (!PAGE_SIZES.includes(pageBytes)) throw new DecodeError(`its page size is ${pageBytes}`);
-    const second = readMeta(this.#read(pageBytes, META_BYTES));
+    const second = readMeta(this.#read(pageBytes, Buffer.alloc(META_BYTES)));
     this.#meta = { ...(second.transaction > first.transaction ? second : first), pageBytes };
     if (this.#meta.pages * pageBytes > file.size) throw truncated();
-    const walk = { pages: 0 };
-    for (const { flags, key, value } of this.#descend(this.#page(this.#meta.root, walk), walk, 0)) {
+    const walk = { pages: 0, buffers: [] };
+    const root = this.#page(this.#meta.root, walk, 0);
+    for (const { flags, key, value } of this.#descend(root, walk, 0)) {
       if (flags !== BUCKET_FLAG || value.length < BUCKET_BYTES) throw invalid('the root');
-      this.#buckets.set(toMapKey(key), view(value));
+      this.#buckets.set(toMapKey(key), Buffer.from(value));
     }
   }
 
@@ -63,14 +66,14 @@ export class BboltReader {
     return this.#buckets.has(bucket);
   }
 
-  /** From the last key to the first. A missing bucket has none. The entries are views of a page. */
+  /** From the last key to the first. A missing bucket has none. An entry is valid until the next. */
   *entries(bucket: string): Generator<Entry> {
     const header = this.#buckets.get(bucket);
     if (header === undefined) return;
-    const walk = { pages: 0 };
+    const walk = { pages: 0, buffers: [] };
     const root = readNumber(header, 0);
     // A small bucket has its only page inline.
-    const page = root === 0 ? header.subarray(BUCKET_BYTES) : this.#page(root, walk);
+    const page = root === 0 ? header.subarray(BUCKET_BYTES) : this.#page(root, walk, 0);
     yield* this.#descend(page, walk, 0);
   }
 
@@ -90,7 +93,11 @@ export class BboltReader {
     for (let index = count - 1; index >= 0; index -= 1) {
       const at = elementAt(index);
       if (!isLeaf) {
-        yield* this.#descend(this.#page(readNumber(page, at + 8), walk), walk, depth + 1);
+        yield* this.#descend(
+          this.#page(readNumber(page, at + 8), walk, depth + 1),
+          walk,
+          depth + 1,
+        );
         continue;
       }
       const keyAt = at + page.readUInt32LE(at + 4);
@@ -99,26 +106,33 @@ export class BboltReader {
       const key = page.subarray(keyAt, valueAt);
       const isInOrder = walk.lastKey === undefined || compareBytes(key, walk.lastKey) < 0;
       if (valueEnd > page.length || !isInOrder) throw invalid(name);
-      walk.lastKey = key;
+      walk.lastKey = index === 0 ? Buffer.from(key) : key;
       yield { flags: page.readUInt32LE(at), key, value: page.subarray(valueAt, valueEnd) };
     }
   }
 
-  #page(id: number, walk: Walk): Buffer {
+  #page(id: number, walk: Walk, depth: number): Buffer {
     const { pageBytes, pages } = this.#meta;
     if (id >= pages) throw invalid('a page number');
-    const first = this.#read(id * pageBytes, pageBytes);
+    const read = (bytes: number): Buffer => {
+      const known = walk.buffers[depth];
+      const buffer =
+        known !== undefined && known.length >= bytes ? known : Buffer.allocUnsafe(bytes);
+      walk.buffers[depth] = buffer;
+      return this.#read(id * pageBytes, buffer.subarray(0, bytes));
+    };
+    const first = read(pageBytes);
     const span = 1 + first.readUInt32LE(12);
     // A tree that has more pages than the file refers to some of them twice.
     walk.pages += span;
     const fits = id + span <= pages && walk.pages <= pages && span * pageBytes <= NODE_BYTES_MAX;
     if (readNumber(first, 0) !== id || !fits) throw invalid(`page ${id}`);
-    return span === 1 ? first : this.#read(id * pageBytes, span * pageBytes);
+    return span === 1 ? first : read(span * pageBytes);
   }
 
-  #read(offset: number, length: number): Buffer {
-    if (offset + length > this.#file.size) throw truncated();
-    return this.#file.read(offset, length);
+  #read(offset: number, into: Buffer): Buffer {
+    if (offset + into.length > this.#file.size) throw truncated();
+    return this.#file.read(offset, into);
   }
 }
 

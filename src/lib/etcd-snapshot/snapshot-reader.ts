@@ -30,7 +30,7 @@ export class SnapshotReader {
   readonly #database: BboltReader;
 
   constructor(file: FileBytes) {
-    const start = file.read(0, Math.min(file.size, META_BYTES));
+    const start = file.read(0, Buffer.alloc(Math.min(file.size, META_BYTES)));
     if (equalBytes(start.subarray(0, 2), GZIP_MAGIC))
       throw new DecodeError('it is compressed: unpack it with gunzip');
     if (!hasMagic(start)) throw notOfEtcd();
@@ -45,13 +45,20 @@ export class SnapshotReader {
       if (id === 0n || ttlSeconds < 1) throw new DecodeError('a lease is invalid');
       return { id, ttlSeconds };
     });
-    this.isAuthEnabled = [...database.entries(BUCKET.auth)].some(
+    this.isAuthEnabled = Array.from(
+      database.entries(BUCKET.auth),
       ({ key, value }) => toMapKey(key) === 'authEnabled' && value[0] === 1,
-    );
+    ).includes(true);
   }
 
-  /** The keys that exist at the revision, newest first. They are views of their pages. */
+  /** The keys that exist at the revision, newest first. */
   *keys(): Generator<KeyspaceKey> {
+    for (const one of this.keyViews())
+      yield { ...one, key: Buffer.from(one.key), value: Buffer.from(one.value) };
+  }
+
+  /** Like `keys`, but it copies nothing, so each key is valid only until the next. */
+  *keyViews(): Generator<KeyspaceKey> {
     const seen = new KeySet();
     for (const entry of this.#database.entries(BUCKET.keys)) {
       const { revision, isTombstone } = readRevisionKey(entry.key);
@@ -71,11 +78,14 @@ function checkHash(file: FileBytes): string {
   const trailerBytes = file.size % BLOCK_BYTES;
   if (trailerBytes !== 0 && trailerBytes !== HASH_BYTES) throw truncated();
   const end = file.size - trailerBytes;
-  const hash = createHash('sha256');
+  const [hash, buffer] = [
+    createHash('sha256'),
+    Buffer.allocUnsafe(Math.min(HASHED_BYTES_MAX, end)),
+  ];
   for (let at = 0; at < end; at += HASHED_BYTES_MAX)
-    hash.update(file.read(at, Math.min(HASHED_BYTES_MAX, end - at)));
+    hash.update(file.read(at, buffer.subarray(0, end - at)));
   const digest = hash.digest();
-  if (trailerBytes > 0 && !equalBytes(digest, file.read(end, HASH_BYTES)))
+  if (trailerBytes > 0 && !equalBytes(digest, file.read(end, Buffer.alloc(HASH_BYTES))))
     throw new DecodeError('it does not match the hash at its end');
   return toHex(digest);
 }
@@ -83,10 +93,11 @@ function checkHash(file: FileBytes): string {
 /** A compaction may have removed the newest records, if they were tombstones. */
 function revisionOf(database: BboltReader): number {
   const [newest] = database.entries(BUCKET.keys);
-  const revisions = [...database.entries(BUCKET.meta)]
-    .filter(({ key }) => COMPACTIONS.includes(toMapKey(key)))
-    .map(({ value }) => readRevisionKey(value).revision);
-  return Math.max(newest === undefined ? 1 : readRevisionKey(newest.key).revision, ...revisions);
+  let revision = newest === undefined ? 1 : readRevisionKey(newest.key).revision;
+  for (const { key, value } of database.entries(BUCKET.meta))
+    if (COMPACTIONS.includes(toMapKey(key)))
+      revision = Math.max(revision, readRevisionKey(value).revision);
+  return revision;
 }
 
 function decode<Message>(codec: MessageCodec<never, Message>, bytes: Uint8Array): Message {

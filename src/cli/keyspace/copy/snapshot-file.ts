@@ -25,7 +25,6 @@ export class SnapshotFile implements ImportSource, Disposable {
   readonly #reader: SnapshotReader;
   readonly #leaseIds: ReadonlySet<bigint>;
   readonly #size = { sizeBytes: 0, keyBytes: 0 };
-  readonly #collectGarbage = collectBuffersEarly();
   #keys = 0;
 
   /** Reads the whole file once, so that a copy of a corrupt one creates nothing. */
@@ -89,7 +88,7 @@ export class SnapshotFile implements ImportSource, Disposable {
 
   #inspect(): void {
     let orphans = 0;
-    for (const { key, value, lease } of this.#reader.keys()) {
+    for (const { key, value, lease } of this.#reader.keyViews()) {
       this.#keys += 1;
       this.#size.keyBytes += key.length;
       this.#size.sizeBytes += key.length + value.length;
@@ -109,16 +108,15 @@ export class SnapshotFile implements ImportSource, Disposable {
   }
 
   *#readKeys(): Generator<KeyspaceKey> {
+    const collectGarbage = collectBuffersEarly();
     for (const one of this.#reader.keys()) {
-      // The copies let the page go, which may also hold large values that were overwritten.
-      const [key, value] = [Buffer.from(one.key), Buffer.from(one.value)];
-      yield { ...one, key, value, lease: this.#leaseIds.has(one.lease) ? one.lease : 0n };
+      collectGarbage(sizeOf(one));
+      yield this.#leaseIds.has(one.lease) ? one : { ...one, lease: 0n };
     }
   }
 
-  #read(offset: number, length: number): Buffer {
-    this.#collectGarbage(length);
-    const bytes = Buffer.allocUnsafe(length);
+  #read(offset: number, bytes: Buffer): Buffer {
+    const { length } = bytes;
     for (let done = 0; done < length; ) {
       const count = readSync(this.#descriptor, bytes, done, length - done, offset + done);
       if (count === 0) throw truncated();

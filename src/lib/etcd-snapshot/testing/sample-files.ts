@@ -7,9 +7,10 @@ import { view } from '../../kernel/bytes.ts';
 import type { FileBytes } from '../bbolt-reader.ts';
 
 export function fileOf(bytes: Uint8Array): FileBytes {
-  const read = (offset: number, length: number): Buffer => {
-    assert(offset + length <= bytes.length, 'A read must be within the file');
-    return view(bytes).subarray(offset, offset + length);
+  const read = (offset: number, into: Buffer): Buffer => {
+    assert(offset + into.length <= bytes.length, 'A read must be within the file');
+    view(bytes).copy(into, 0, offset);
+    return into;
   };
   return { size: bytes.length, read };
 }
