@@ -132,11 +132,17 @@ export class ApiServer {
     await writeFile(this.kubeconfig, JSON.stringify(this.#access()));
   }
 
-  /** Kills kube-apiserver, and waits until a new one is ready. */
-  async restart(kube: Program): Promise<void> {
+  /** Kills kube-apiserver. */
+  async kill(): Promise<void> {
     const server = must(this.#server, 'The API server was started');
     server.signal('SIGKILL');
     await server.ended;
+  }
+
+  /** Kills kube-apiserver, and waits until a new one is ready. `storage` is as in `start`. */
+  async restart(kube: Program, storage: Flags = {}): Promise<void> {
+    await this.kill();
+    this.#serverFlags = { ...this.#serverFlags, ...storage };
     await this.#startServer(kube);
   }
 

@@ -39,6 +39,8 @@ export interface Started {
   readonly ended: Promise<Ended>;
   isRunning(): boolean;
   signal(signal: NodeJS.Signals): void;
+  /** Writes to its standard input. */
+  type(text: string): void;
 }
 
 export interface StartOptions {
@@ -94,6 +96,7 @@ export function startCommand(
     ended,
     isRunning: () => isRunning,
     signal: (signal) => child.kill(signal),
+    type: (text) => void child.stdin.write(text),
   };
 }
 

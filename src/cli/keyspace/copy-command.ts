@@ -1,14 +1,16 @@
 // `mkv keyspace copy`: migrates an etcd or its snapshot into a new keyspace, or a keyspace into an
 // empty etcd.
 
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
+import { millisecondsIn } from '../lifetime-options.ts';
 import { Progress, type ProgressState } from '../output/progress.ts';
 import type { EtcdOptions } from './copy/etcd-target.ts';
+import { MoveDialog } from './copy/move/move-dialog.ts';
 import { warnAfterImport } from './full-warning.ts';
 import {
   addSettingsOptions,
@@ -21,14 +23,21 @@ const HELP = `
 Stop the writers first: the copy fails if the source changes, except by the end of a lease. It copies
 the keys of one revision, and the leases with their ids. After an interruption, run it again.
 
+With --follow, the writers go on until the command is ready. It then ends when the source is a
+read-only keyspace, or when you have stopped the writers of an etcd and typed "stopped".
+
 Examples:
   mkv keyspace copy shop --from http://10.0.0.1:2379
   mkv keyspace copy shop --from snapshot.db
+  mkv keyspace copy shop --from http://10.0.0.1:2379 --follow
+  mkv keyspace copy shop --from http://old-cluster:8080 --from-keyspace shop --follow
   mkv keyspace copy shop --to https://10.0.0.1:2379 --etcd-cacert ca.crt`;
 
 interface CopyOptions extends SettingsOptions, EtcdOptions {
   readonly from?: string;
   readonly to?: string;
+  readonly follow?: boolean;
+  readonly quietFor?: number;
 }
 
 export function addCopyCommand(keyspace: Command, context: CommandContext): void {
@@ -45,11 +54,22 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
     .addOption(
       new Option('--to <url>', 'fill the empty etcd at this client address').conflicts([
         'from',
+        'fromKeyspace',
         'quota',
         'retention',
         'maxRequestBytes',
         'maxTxnOps',
       ]),
+    )
+    .option(
+      '--from-keyspace <name>',
+      'the keyspace to read, if --from is a node of another cluster',
+    )
+    .option('--follow', 'copy while the source is written, until its writers have stopped')
+    .option(
+      '--quiet-for <time>',
+      'with --follow: take a pause of this length for the end of the writers',
+      toQuietTime,
     );
   addSettingsOptions(command)
     .option('--etcd-cacert <file>', 'trust these authorities for the etcd')
@@ -65,27 +85,34 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
   const { terminal } = context;
   const location = options.from ?? options.to;
   if (location === undefined) throw new CliError('usage', 'Name the etcd with --from or --to');
+  if (options.quietFor !== undefined && !options.follow)
+    throw new CliError('usage', '--quiet-for needs --follow');
   checkKeyspaceName(name);
   // Loaded on demand, so that the other commands start without gRPC.
   const { copyFrom, copyTo } = await import('./copy/run-copy.ts');
   const keyspaces = await keyspacesOf(options, context);
-  using progress = new Progress(terminal, { label: 'Copying', unit: 'keys' });
+  const isImport = options.from !== undefined;
+  const source = { keyspace: isImport ? options.fromKeyspace : name, quietFor: options.quietFor };
+  using move = options.follow ? new MoveDialog(terminal, source) : undefined;
+  using progress = move ? undefined : new Progress(terminal, { label: 'Copying', unit: 'keys' });
   let hasBegun = false;
   const onProgress = (state: ProgressState): void => {
     hasBegun = true;
-    progress.update(state);
+    progress?.update(state);
   };
   const { random } = context;
   const warnings: string[] = [];
-  const warn = (text: string): void => void warnings.push(text);
+  // A move warns at once, while the writers still run.
+  const warn = (text: string): void =>
+    move ? move.note(`Warning: ${text}`) : void warnings.push(text);
   const copy = { name, keyspaces, clock: new SystemClock(), random, onProgress, warn };
-  const request = { ...copy, location, options };
-  const isImport = options.from !== undefined;
+  const request = { ...copy, location, options, move, cluster: keyspaces.target };
   const copying = isImport ? copyFrom(request, settingsOf(options)) : copyTo(request);
   const result = await copying.catch((error: unknown) => {
     throw hasBegun ? withAdvice(CliError.from(error)) : error;
   });
-  progress.stop();
+  progress?.stop();
+  move?.stop();
   if (isImport) await warnAfterImport(keyspaces.service.status(name, keyspaces.limit()), terminal);
   for (const text of warnings) terminal.note(`Warning: ${text}`);
   if (options.output === 'json') return printJson(terminal, { name, ...result });
@@ -94,6 +121,12 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
     ? `from ${location} to keyspace ${name}`
     : `from keyspace ${name} to ${location}`;
   terminal.out(`OK, copied ${content} of revision ${result.revision} ${direction}\n`);
+}
+
+function toQuietTime(text: string): number {
+  const milliseconds = millisecondsIn(text) ?? 0;
+  if (milliseconds >= 1000) return milliseconds;
+  throw new InvalidArgumentError('Use at least 1s, and more than any pause of the writers.');
 }
 
 /** The exit code of an outage would otherwise claim that nothing was changed. */

@@ -94,10 +94,10 @@ export class KeyspaceConnection implements Disposable {
   }
 }
 
-function addressOf(endpoint: string): string {
+export function addressOf(endpoint: string): string {
   const { hostname, port, pathname } = new URL(endpoint);
   if (pathname === '/') return `${hostname}:${port || (isHttps(endpoint) ? 443 : 80)}`;
-  throw new CliError('usage', `--keyspace uses gRPC, so ${endpoint} must not have a path`);
+  throw new CliError('usage', `This command uses gRPC, so ${endpoint} must not have a path`);
 }
 
 function connectFailure(text: string): MatrixError {

@@ -16,6 +16,7 @@ import type { WaitLimit } from '../../lib/kernel/budget.ts';
 import { parseSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from '../command-context.ts';
 import { Api } from '../http/api.ts';
+import type { Target } from '../http/endpoints.ts';
 import { HttpCaller } from '../http/http-caller.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { httpKeyspaceService } from './http-keyspaces.ts';
@@ -68,10 +69,11 @@ export function settingsOf(options: SettingsOptions): Partial<KeyspaceSettings> 
 export async function keyspacesOf(
   options: GlobalOptions,
   context: CommandContext,
-): Promise<Keyspaces & { readonly api: Api }> {
+): Promise<Keyspaces & { readonly api: Api; readonly target: Target }> {
   const clock = { now: () => performance.now() };
   const target = await endpointsOf(options, context);
   return {
+    target,
     service: httpKeyspaceService(target, clock),
     api: new Api(new HttpCaller({ ...target, timeoutMs: options.timeout })),
     limit: () => ({ deadline: clock.now() + options.timeout }),

@@ -12,6 +12,8 @@ import { type Page, sizeOf } from './copy/copy.ts';
 /** The default is all keys of the newest revision, in ascending order. */
 export interface RangeQuery extends Partial<KeyRange> {
   readonly revision?: number;
+  /** Reads each page at the revision that is then the newest. */
+  readonly followsWrites?: boolean;
   readonly limit?: number;
   readonly reverse?: boolean;
   readonly keysOnly?: boolean;
@@ -47,8 +49,9 @@ export async function* rangePages(
       pageKeys = Math.ceil(limit / 8);
       continue;
     }
-    revision ||= page.header?.revision ?? 0;
-    yield { revision, keys: page.kvs };
+    const readAt = revision || (page.header?.revision ?? 0);
+    if (query.followsWrites !== true) revision = readAt;
+    yield { revision: readAt, keys: page.kvs };
     left -= page.kvs.length;
     const last = page.kvs.at(-1);
     if (!page.more || last === undefined || left <= 0) return;

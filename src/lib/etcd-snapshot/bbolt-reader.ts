@@ -66,7 +66,7 @@ export class BboltReader {
     return this.#buckets.has(bucket);
   }
 
-  /** From the last key to the first. A missing bucket has none. An entry is valid until the next. */
+  /** From the last key to the first, each valid until the next. A missing bucket has none. */
   *entries(bucket: string): Generator<Entry> {
     const header = this.#buckets.get(bucket);
     if (header === undefined) return;

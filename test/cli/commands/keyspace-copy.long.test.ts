@@ -5,29 +5,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { copyFromEtcd } from '../../../src/cli/keyspace/copy/copy-from-etcd.ts';
 import { copyToEtcd } from '../../../src/cli/keyspace/copy/copy-to-etcd.ts';
-import { type EtcdChannel, EtcdClient } from '../../../src/cli/keyspace/copy/etcd-client.ts';
 import { etcdSource } from '../../../src/cli/keyspace/copy/etcd-source.ts';
-import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { revisionFloorAt } from '../../../src/lib/api/kv/version-floor.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { type ErrorCode, MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { chance, SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
-import { CODE, EtcdError } from '../../../src/node/features/etcd/etcd-error.ts';
+import { EtcdError } from '../../../src/node/features/etcd/etcd-error.ts';
 import { textOf } from '../../node/cluster/feature-cluster.ts';
 import { ALL, startKeyspaces } from '../../node/cluster/keyspace-cluster.ts';
+import { type Hook, hookedService, simulatedEtcd } from './simulated-etcd.ts';
 
 type Direction = 'from' | 'to';
-/** Runs in place of each call of the copy. */
-type Hook = (call: () => Promise<unknown>) => Promise<unknown>;
 
-const CODES: Readonly<Record<number, ErrorCode>> = {
-  [CODE.invalidArgument]: 'INVALID_ARGUMENT',
-  [CODE.notFound]: 'NOT_FOUND',
-  [CODE.outOfRange]: 'HISTORY_GONE',
-  [CODE.failedPrecondition]: 'PRECONDITION_FAILED',
-};
 const INTERRUPTED = new MatrixError('UNAVAILABLE', 'Interrupted');
 const LEASE = 7n;
 /** More than the first page of an etcd. */
@@ -87,30 +78,8 @@ async function prepare(direction: Direction): Promise<void> {
 }
 
 async function copy(direction: Direction, hook: Hook = (call) => call()): Promise<void> {
-  const service = new Proxy(keyspaces, {
-    get:
-      (_, method: keyof KeyspaceService) =>
-      (...args: unknown[]) =>
-        hook(() => Reflect.apply(keyspaces[method], keyspaces, args)),
-  });
-  const send = async (method: never, request: never): Promise<object> => {
-    // These calls go below gRPC, which would reject the probe for the limit on requests.
-    if (Object(request).key?.length > 2 ** 21) throw new MatrixError('TOO_LARGE', 'Too large');
-    const response = await begin<never, { header: object }>(method, request, {
-      keyspace: etcdName,
-    }).catch((error: unknown) => {
-      assert.ok(error instanceof EtcdError);
-      throw new MatrixError(must(CODES[error.code], error.message), error.message);
-    });
-    // An etcd derives its cluster id from its flags, so a rebuilt one has the same.
-    return { ...response, header: { ...response.header, clusterId: 1n } };
-  };
-  const channel: EtcdChannel = {
-    call: (method, { request }) => hook(() => send(method as never, request as never)) as never,
-    close() {},
-  };
-  const target = { address: 'etcd:2379', secureContext: undefined, user: undefined };
-  const etcd = new EtcdClient(target, 30_000, channel);
+  const service = hookedService(rig, hook);
+  const etcd = simulatedEtcd(rig, { keyspace: () => etcdName, hook });
   const reports = { onProgress() {}, warn() {} };
   const job = { name: 'k', keyspaces: { service, limit }, etcd, clock, random, ...reports };
   await (direction === 'from'

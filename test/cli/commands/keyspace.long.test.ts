@@ -195,6 +195,9 @@ test('invalid arguments are rejected with their reason', async () => {
     [['keyspace', 'set', 'k', '--max-txn-ops', '127'], /128 to 1024/],
     [['keyspace', 'set', 'k'], /Nothing to change/],
     [copy('k'), /--from or --to/],
+    [[...from, '--quiet-for', '5s'], /--quiet-for needs --follow/],
+    [[...from, '--follow', '--quiet-for', '10ms'], /at least 1s/],
+    [copy('k', '--from', import.meta.filename, '--follow'), /need an address/],
     [[...from, '--to', node.url], /cannot be used with/],
     [copy('k', '--from', 'no port'), /one address with a port/],
     [[...from, '--etcd-cacert', 'ca.crt'], /plain text/],
@@ -293,6 +296,21 @@ test('a copy fills an empty etcd, continues its own keys, and rejects any others
   assert.deepEqual(await pairsOf('default'), await pairsOf('in'));
   await etcd.put([keyOf('a/1', 'other')]);
   await fails(args, 1, /its key "a\/1"/);
+});
+
+test('a live move ends after a line on its input, or after the stated pause', async () => {
+  const args = (name: string) => copy(name, '--from', node.url, '--follow');
+  const { code, notes } = await node.mkv(args('typed'), 'yes\nstopped\n');
+  assert.equal(code, 0, notes);
+  assert.match(notes, /Ready: both sides are equal.*type "stopped"/);
+  await node.ok([...args('quiet'), '--from-keyspace', 'typed', '--quiet-for', '1s']);
+  assert.deepEqual(await contentOf('quiet'), await contentOf('default'));
+  await fails([...args('tight'), '--quota', '64KiB'], 1, /64 KiB is too small/);
+  await fails(
+    [...args('none'), '--from-keyspace', 'absent'],
+    1,
+    /Keyspace absent .*does not exist/,
+  );
 });
 
 test('a copy starts above the revisions at which leases of its source end later', async () => {

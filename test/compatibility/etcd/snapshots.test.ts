@@ -3,63 +3,28 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { after, type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { promisify } from 'node:util';
-import { findFreePorts } from '../../harness/free-ports.ts';
 import { callJson } from '../../harness/http-calls.ts';
 import { mkv } from '../../harness/local-cluster.ts';
-import { startCommand } from '../../harness/started-processes.ts';
-import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
-import { until } from '../../harness/until.ts';
 import { createKeyspace, startCluster } from './cluster.ts';
-import { GO_MODULE, go } from './go-tests.ts';
-import { condaInstall, run } from './programs.ts';
+import {
+  ALL,
+  base64,
+  contentOf,
+  post,
+  putOf,
+  RELEASES,
+  type Release,
+  revisionOf,
+  type Server,
+  save,
+  startEtcd,
+} from './real-etcd.ts';
 
-interface Server {
-  readonly url: string;
-  readonly keyspace?: string;
-}
-
-interface Release {
-  readonly etcd: string;
-  /** In 3.4 it is `etcdctl`. */
-  readonly etcdutl: string;
-}
-
-const directory = await makeDirectory();
-after(() => removeDirectory(directory));
-const etcdctl = await go('tool', '-C', GO_MODULE, '-n', 'etcdctl');
 const endpoints = await startCluster();
 const source = { url: endpoints[0] ?? '' };
 await createKeyspace(endpoints, 'default');
-
-const RELEASES: Readonly<Record<string, () => Promise<Release>>> = {
-  '3.4': async () => {
-    const prefix = join(directory, 'conda');
-    const etcd = await condaInstall({ name: 'etcd', version: '3.4.16', directory: prefix });
-    return { etcd, etcdutl: `${etcd}ctl` };
-  },
-  '3.5': () => buildRelease(`${GO_MODULE}-3.5`),
-  '3.7': () => buildRelease(GO_MODULE),
-};
-
-const base64 = (text: string) => Buffer.from(text).toString('base64');
-const ALL = { key: base64('\0'), range_end: base64('\0') };
-const putOf = (key: string, value: string, lease = '0') => ({
-  request_put: { key: base64(key), value: base64(value), lease },
-});
-
-async function buildRelease(module: string): Promise<Release> {
-  const build = (name: string) => go('tool', '-C', module, '-n', `go.etcd.io/etcd/${name}/v3`);
-  return { etcd: await build('server'), etcdutl: await build('etcdutl') };
-}
-
-// biome-ignore lint/suspicious/noExplicitAny: the responses of etcd's gateway
-function post({ url, keyspace }: Server, path: string, body: object = {}): Promise<any> {
-  const headers = keyspace === undefined ? {} : { 'matrixkv-keyspace': keyspace };
-  return callJson(`${url}/v3/${path}`, { method: 'POST', body: JSON.stringify(body), headers });
-}
 
 /** Ends with a delete, so that no key has the newest revision. */
 async function write(server: Server, { prefix, lease }: { prefix: string; lease: string }) {
@@ -76,48 +41,6 @@ async function write(server: Server, { prefix, lease }: { prefix: string; lease:
   await post(server, 'kv/deleterange', { key: base64(`${prefix}/5`) });
 }
 
-async function contentOf(server: Server, revision = 0) {
-  const { kvs } = await post(server, 'kv/range', { ...ALL, revision });
-  const ids: string[] = (await post(server, 'lease/leases')).leases.map(({ ID }: never) => ID);
-  const leases = ids.sort().map(async (ID) => {
-    const { grantedTTL, keys = [] } = await post(server, 'lease/timetolive', { ID, keys: true });
-    return { ID, grantedTTL, keys: keys.sort() };
-  });
-  return { kvs, leases: await Promise.all(leases) };
-}
-
-async function save({ url }: Server, name: string): Promise<string> {
-  const file = join(directory, name);
-  await run([etcdctl, `--endpoints=${url}`, '--dial-timeout=60s', 'snapshot', 'save', file]);
-  return file;
-}
-
-async function restore(t: TestContext, release: Release, args: readonly string[]) {
-  const port = await findFreePorts(2);
-  const [url, peerUrl] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
-  const data = join(directory, `etcd-${port}`);
-  const member = [
-    `--data-dir=${data}`,
-    `--initial-cluster=default=${peerUrl}`,
-    `--initial-advertise-peer-urls=${peerUrl}`,
-  ];
-  await run([release.etcdutl, 'snapshot', 'restore', ...args, ...member]);
-  const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
-  const etcd = startCommand([release.etcd, ...member, ...urls, `--listen-peer-urls=${peerUrl}`]);
-  const stop = () => {
-    etcd.signal('SIGTERM');
-    return etcd.ended;
-  };
-  t.after(stop);
-  await until({ what: 'etcd serves', withinMs: 60_000 }, () =>
-    post({ url }, 'kv/range', { key: ALL.key }).then(
-      () => '',
-      (error) => `${error}: ${etcd.output()}`,
-    ),
-  );
-  return { url, stop, db: join(data, 'member/snap/db') };
-}
-
 async function statusOf({ etcdutl }: Release, file: string): Promise<{ revision: number }> {
   const args = ['snapshot', 'status', file, '--write-out=json'];
   return JSON.parse((await promisify(execFile)(etcdutl, args)).stdout);
@@ -125,9 +48,6 @@ async function statusOf({ etcdutl }: Release, file: string): Promise<{ revision:
 
 const copy = (name: string, file: string) =>
   mkv('keyspace', 'copy', name, '--from', file, '--endpoint', source.url);
-const revisionOf = async (server: Server) =>
-  Number((await post(server, 'kv/range', { key: ALL.key })).header.revision);
-
 await write(source, { prefix: 'a', lease: '5' });
 
 for (const [version, install] of Object.entries(RELEASES))
@@ -142,7 +62,7 @@ for (const [version, install] of Object.entries(RELEASES))
     });
     await writer;
     const { revision } = await statusOf(release, file);
-    const etcd = await restore(t, release, [file]);
+    const etcd = await startEtcd(t, release, [file]);
     assert.equal(await revisionOf(etcd), revision);
     assert.deepEqual(await contentOf(etcd), await contentOf(source, revision));
     await assert.rejects(post(etcd, 'kv/range', { ...ALL, revision: revision - 1 }), /compacted/);
@@ -164,11 +84,11 @@ for (const [version, install] of Object.entries(RELEASES))
   });
 
 test('`--bump-revision` counts from the revision of the keyspace', async (t) => {
-  const release = await buildRelease(GO_MODULE);
+  const release = await RELEASES['3.7']();
   // Only here, because etcd 3.4 loses a lease with a negative id when it starts (etcd#12535).
   await write(source, { prefix: 'c', lease: '-8' });
   const [file, revision] = [await save(source, 'bumped.db'), await revisionOf(source)];
-  const etcd = await restore(t, release, [file, '--bump-revision=1000', '--mark-compacted']);
+  const etcd = await startEtcd(t, release, [file, '--bump-revision=1000', '--mark-compacted']);
   assert.equal(await revisionOf(etcd), revision + 1000);
   assert.deepEqual(await contentOf(etcd), await contentOf(source));
   await etcd.stop();

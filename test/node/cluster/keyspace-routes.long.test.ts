@@ -29,6 +29,8 @@ const node = await startMemoryNode({
     read: (request) => admin((service, limit) => service.read(request, limit)),
     leases: (name) => admin((service, limit) => service.leases(name, limit)),
     load: (request) => admin((service, limit) => service.load(request, limit)),
+    amend: (request) => admin((service, limit) => service.amend(request, limit)),
+    readLoaded: (request) => admin((service, limit) => service.readLoaded(request, limit)),
     discard: (request) => admin((service, limit) => service.discard(request, limit)),
     open: (request) => admin((service, limit) => service.open(request, limit)),
   },

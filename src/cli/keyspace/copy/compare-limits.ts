@@ -68,7 +68,7 @@ export async function warnIfEtcdAllowsLess(
  */
 export async function checkSizes(
   { name, maxRequestBytes }: { readonly name: string; readonly maxRequestBytes: number },
-  { page, rest }: { readonly page: Keys; readonly rest: AsyncIterable<Keys> },
+  { page, rest }: { readonly page: Keys; readonly rest: AsyncIterable<Keys> | Iterable<Keys> },
 ): Promise<void> {
   let largest = largestOf(page.keys.map(checkKeyLength));
   if (largest === undefined || putSizeOf(largest) <= maxRequestBytes) return;

@@ -34,7 +34,7 @@ export interface Copy<Etcd = ImportSource> {
   readonly warn: (text: string) => void;
 }
 
-interface Load extends Copy {
+export interface Load extends Copy {
   readonly source: string;
   readonly revision: number;
   readonly quotaBytes: number;
@@ -42,13 +42,33 @@ interface Load extends Copy {
   readonly summary: SourceSummary;
 }
 
-const BATCH = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: 1024 * 1024 };
+export const LOAD_BATCH = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: 1024 * 1024 };
 const DELETION_POLL_MS = 200;
 
 export async function copyFromEtcd(
   copy: Copy,
   settings: Partial<KeyspaceSettings>,
 ): Promise<CopyResult> {
+  const { name, etcd } = copy;
+  const { service, limit } = copy.keyspaces;
+  const load = await beginLoad(copy, settings);
+  const { source, revision } = load;
+  const tally = await loadAll(load).catch((error: unknown) => {
+    throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
+  });
+  if (await etcd.hasChanged({ revision, tally })) throw sourceChanged(copy, revision);
+  const { keys, sizeBytes, leases } = await service.status(name, limit());
+  // A recovery of the cluster can lose loads.
+  if (keys !== tally.keys) {
+    const text = `Keyspace ${name} has ${keys} keys instead of ${tally.keys}, so it stays closed: run the copy again`;
+    throw new MatrixError('PRECONDITION_FAILED', text);
+  }
+  await service.open({ name, source }, limit());
+  return { revision, keys, sizeBytes, leases };
+}
+
+/** Creates the keyspace, empty and closed. */
+export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>): Promise<Load> {
   const { name, etcd, clock, random } = copy;
   const { service, limit } = copy.keyspaces;
   const summary = await etcd.summary();
@@ -63,19 +83,7 @@ export async function copyFromEtcd(
   const [{ quotaBytes }, limits] = [created, requestLimitsOf(created)];
   copy.onProgress({ done: 0 });
   for (const text of await etcd.warnings({ name, ...limits })) copy.warn(text);
-  const load = { ...copy, ...limits, source, revision, quotaBytes, summary };
-  const tally = await loadAll(load).catch((error: unknown) => {
-    throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
-  });
-  if (await etcd.hasChanged({ revision, tally })) throw sourceChanged(copy, revision);
-  const { keys, sizeBytes, leases } = await service.status(name, limit());
-  // A recovery of the cluster can lose loads.
-  if (keys !== tally.keys) {
-    const text = `Keyspace ${name} has ${keys} keys instead of ${tally.keys}, so it stays closed: run the copy again`;
-    throw new MatrixError('PRECONDITION_FAILED', text);
-  }
-  await service.open({ name, source }, limit());
-  return { revision, keys, sizeBytes, leases };
+  return { ...copy, ...limits, source, revision, quotaBytes, summary };
 }
 
 /** Deletes the keyspace of an earlier attempt, and returns its revision and settings. */
@@ -120,7 +128,7 @@ function findKeyspace({ name, keyspaces }: Copy): Promise<KeyspaceStatus | undef
  * The watchers of the etcd see a later revision for each lease that ends until they move. The
  * margin for those stops at the floor of the clock, because a restore may continue from there.
  */
-function startAbove(revision: number, now: number): number {
+export function startAbove(revision: number, now: number): number {
   const floors = [0, revisionFloorAt(now)];
   return Math.min(...floors.map((floor) => aboveLostRevisions({ revision, floor })));
 }
@@ -135,10 +143,12 @@ async function loadAll(load: Load): Promise<Tally> {
     await checkSizes(load, { page, rest: pages });
     tally.add(page.keys);
     leases += page.leases.length;
-    checkQuota(load, { ...(summary.size ? { ...summary, ...summary.size } : tally), leases });
-    for (const some of batchesOf(page.leases, BATCH, () => 0))
+    const known = summary.size === undefined ? tally : { ...summary, ...summary.size };
+    const indexBytes = known.keyBytes + (known.keys + leases) * INDEX_ENTRY_BYTES;
+    checkQuota(load, { keys: known.keys, sizeBytes: known.sizeBytes, indexBytes });
+    for (const some of batchesOf(page.leases, LOAD_BATCH, () => 0))
       await service.load({ name, source, leases: some, keys: [] }, limit());
-    for (const keys of batchesOf(page.keys, BATCH, sizeOf))
+    for (const keys of batchesOf(page.keys, LOAD_BATCH, sizeOf))
       await service.load({ name, source, leases: [], keys }, limit());
     load.onProgress({ done: tally.keys, total: summary.keys });
   }
@@ -146,12 +156,10 @@ async function loadAll(load: Load): Promise<Tally> {
 }
 
 /** A load is exempt from the quota, but the keyspace would then reject every write. */
-function checkQuota(
+export function checkQuota(
   { name, quotaBytes, summary }: Load,
-  known: Readonly<Record<'keys' | 'leases' | 'keyBytes' | 'sizeBytes', number>>,
+  { keys, sizeBytes, indexBytes }: Readonly<Record<'keys' | 'sizeBytes' | 'indexBytes', number>>,
 ): void {
-  const { keys, leases, keyBytes, sizeBytes } = known;
-  const indexBytes = keyBytes + (keys + leases) * INDEX_ENTRY_BYTES;
   const needs = [
     ...(sizeBytes > quotaBytes ? [formatSize(sizeBytes)] : []),
     ...(indexBytes > indexBytesMax(quotaBytes)

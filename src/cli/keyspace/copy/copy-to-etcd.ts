@@ -5,13 +5,14 @@ import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceCursor, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { requestLimitsOf } from '../../../lib/api/keyspace/request-limits.ts';
 import { describeKey } from '../../../lib/api/kv/batches.ts';
-import { compareBytes, equalBytes } from '../../../lib/kernel/bytes.ts';
+import { compareBytes } from '../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { tooLargeForEtcd, warnIfEtcdAllowsLess } from './compare-limits.ts';
 import {
   type CopyResult,
   differs,
   hasChanged,
+  isSameKey,
   type Page,
   type Server,
   sizeOf,
@@ -21,7 +22,7 @@ import type { Copy } from './copy-from-etcd.ts';
 import { type EtcdClient, hasCode } from './etcd-client.ts';
 
 /** Within etcd's default limits of a transaction. */
-const BATCH = { itemsMax: 128, bytesMax: 1024 * 1024 };
+export const ETCD_BATCH = { itemsMax: 128, bytesMax: 1024 * 1024 };
 
 export async function copyToEtcd(copy: Copy<EtcdClient>): Promise<CopyResult> {
   const { name, etcd, keyspaces } = copy;
@@ -39,7 +40,7 @@ export async function copyToEtcd(copy: Copy<EtcdClient>): Promise<CopyResult> {
     revision = page.revision;
     tally.add(page.keys);
     leases ??= await grantAll(source, etcd);
-    for (const keys of batchesOf(page.missing, BATCH, sizeOf)) await putAlive(keys, etcd);
+    for (const keys of batchesOf(page.missing, ETCD_BATCH, sizeOf)) await putAlive(keys, etcd);
     copy.onProgress({ done: tally.keys, total: status.keys });
   }
   if (await hasChanged(source, { revision, tally })) {
@@ -62,16 +63,12 @@ async function* compare(
     const missing: KeyspaceKey[] = [];
     for (const wanted of page.keys) {
       if (next === undefined || compareBytes(wanted.key, next.key) < 0) missing.push(wanted);
-      else if (isSame(wanted, next)) next = (await existing.next()).value;
+      else if (isSameKey(wanted, next)) next = (await existing.next()).value;
       else throw errorOf(next);
     }
     yield { ...page, missing };
   }
   if (next !== undefined) throw errorOf(next);
-}
-
-function isSame(a: KeyspaceKey, b: KeyspaceKey): boolean {
-  return a.lease === b.lease && equalBytes(a.key, b.key) && equalBytes(a.value, b.value);
 }
 
 async function* keysOf(etcd: EtcdClient): AsyncGenerator<KeyspaceKey, undefined> {

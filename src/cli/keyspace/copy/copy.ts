@@ -7,6 +7,7 @@ import type {
   KeyspaceLease,
 } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { putBytesOf, type RequestLimits } from '../../../lib/api/keyspace/request-limits.ts';
+import { equalBytes } from '../../../lib/kernel/bytes.ts';
 
 export interface Page {
   readonly revision: number;
@@ -84,6 +85,11 @@ export class Tally {
 
 export function sizeOf({ key, value }: KeyspaceKey): number {
   return key.length + value.length;
+}
+
+/** Ignores the revisions. */
+export function isSameKey(a: KeyspaceKey, b: KeyspaceKey): boolean {
+  return a.lease === b.lease && equalBytes(a.key, b.key) && equalBytes(a.value, b.value);
 }
 
 export function putSizeOf({ key, value }: KeyspaceKey): number {

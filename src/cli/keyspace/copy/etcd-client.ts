@@ -2,19 +2,37 @@
 
 import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { HIGHEST_REQUEST_LIMITS } from '../../../lib/api/keyspace/request-limits.ts';
+import { type KeyRange, utf8 } from '../../../lib/kernel/bytes.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
 import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
-import { Auth, KV, Lease } from '../../../lib/wire/gen/etcd/rpc_pb.ts';
-import { UnaryChannel, type UnaryMethod } from '../../../lib/wire/grpc/unary-channel.ts';
+import {
+  Auth,
+  KV,
+  Lease,
+  type TxnRequestInit,
+  type TxnResponse,
+  Watch,
+  type WatchResponse,
+} from '../../../lib/wire/gen/etcd/rpc_pb.ts';
+import {
+  type CallStream,
+  type UnaryCall,
+  UnaryChannel,
+  type UnaryMethod,
+} from '../../../lib/wire/grpc/unary-channel.ts';
+import { headersFor } from '../../../node/features/etcd/select-keyspace.ts';
 import { CliError } from '../../exit-codes.ts';
 import { RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
 import type { Page, Server, SourceSummary } from './copy.ts';
 import type { EtcdTarget } from './etcd-target.ts';
 
-export type EtcdChannel = Pick<UnaryChannel, 'call' | 'close'>;
+export type EtcdChannel = Pick<UnaryChannel, 'call' | 'stream' | 'close'>;
+export type EtcdWatch = Omit<CallStream<never, WatchResponse>, 'send'>;
 
 const LEASE_CALLS_AT_ONCE = 64;
+const RENEWALS_AT_ONCE = 1000;
+const PROBED_KEY = utf8('matrixkv/read-only-probe');
 /** etcd lets gRPC receive this much more than `--max-request-bytes`. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
@@ -32,7 +50,8 @@ export class EtcdClient implements Server, Disposable {
   }
 
   get description(): string {
-    return `The etcd at ${this.#target.address}`;
+    const { keyspace, address } = this.#target;
+    return `${keyspace === undefined ? 'The etcd' : `Keyspace ${keyspace}`} at ${address}`;
   }
 
   async summary(): Promise<SourceSummary> {
@@ -45,6 +64,51 @@ export class EtcdClient implements Server, Disposable {
   /** Reads the newest revision unless one is given. Fails with HISTORY_GONE if it is compacted. */
   pages(revision = 0): AsyncGenerator<Page> {
     return rangePages((request) => this.#call(KV, KV.methods.range, request), { revision });
+  }
+
+  /** Like `pages`, but each is read at the revision that is then the newest. */
+  newestPages(range?: KeyRange): AsyncGenerator<Page> {
+    const query = { ...range, followsWrites: true };
+    return rangePages((request) => this.#call(KV, KV.methods.range, request), query);
+  }
+
+  async revision(): Promise<number> {
+    const { header } = await this.#call(KV, KV.methods.range, { key: ZERO, countOnly: true });
+    return header?.revision ?? 0;
+  }
+
+  async get(key: Uint8Array, revision = 0): Promise<KeyspaceKey | undefined> {
+    return (await this.#call(KV, KV.methods.range, { key, revision })).kvs[0];
+  }
+
+  /** Watches all keys. */
+  watch(startRevision: number): Promise<EtcdWatch> {
+    const method = Watch.methods.watch;
+    return this.#run(method, async (call) => {
+      const stream = this.#channel.stream(method, { ...call, service: Watch.typeName });
+      const value = { key: ZERO, rangeEnd: ZERO, startRevision, fragment: true };
+      stream.send({ requestUnion: { case: 'createRequest', value } });
+      const { canceled, cancelReason } = await stream.next();
+      if (canceled) {
+        stream[Symbol.dispose]();
+        throw new MatrixError(
+          /denied/.test(cancelReason) ? 'PERMISSION_DENIED' : 'UNAVAILABLE',
+          cancelReason,
+        );
+      }
+      const next = (): Promise<WatchResponse> =>
+        stream.next().catch((error: unknown) => Promise.reject(this.#explain(method, error)));
+      return { ...stream, next };
+    });
+  }
+
+  /** True only for a keyspace. It deletes an empty range, which has no effect anywhere. */
+  isReadOnly(): Promise<boolean> {
+    return this.#call(KV, KV.methods.deleteRange, { key: PROBED_KEY, rangeEnd: PROBED_KEY }).then(
+      () => false,
+      (error: unknown) =>
+        hasCode(error, 'PRECONDITION_FAILED') && /is read-only/.test(messageOf(error)),
+    );
   }
 
   async leases(): Promise<readonly KeyspaceLease[]> {
@@ -77,6 +141,40 @@ export class EtcdClient implements Server, Disposable {
         },
       );
     });
+  }
+
+  revoke(ids: readonly bigint[]): Promise<void> {
+    return inGroups(ids, async (ID) => {
+      await this.#call(Lease, Lease.methods.leaseRevoke, { ID }).catch(ignore('NOT_FOUND'));
+    });
+  }
+
+  /** False if one of them has ended. */
+  async renew(ids: readonly bigint[]): Promise<boolean> {
+    if (ids.length === 0) return true;
+    const method = Lease.methods.leaseKeepAlive;
+    return await this.#run(method, async (call) => {
+      using stream = this.#channel.stream(method, { ...call, service: Lease.typeName });
+      let areAlive = true;
+      for (let at = 0; at < ids.length; at += RENEWALS_AT_ONCE) {
+        const some = ids.slice(at, at + RENEWALS_AT_ONCE);
+        for (const ID of some) stream.send({ ID });
+        for (const _ of some) if ((await stream.next()).TTL <= 0) areAlive = false;
+      }
+      return areAlive;
+    });
+  }
+
+  async keysOfLease(ID: bigint): Promise<readonly Uint8Array[]> {
+    return (await this.#call(Lease, Lease.methods.leaseTimeToLive, { ID, keys: true })).keys;
+  }
+
+  transact(request: TxnRequestInit): Promise<TxnResponse> {
+    return this.#call(KV, KV.methods.txn, request);
+  }
+
+  async compact(revision: number): Promise<void> {
+    await this.#call(KV, KV.methods.compact, { revision }).catch(ignore('HISTORY_GONE'));
   }
 
   /** Atomic. Fails with NOT_FOUND if a lease has ended. */
@@ -123,22 +221,28 @@ export class EtcdClient implements Server, Disposable {
     this.#channel.close();
   }
 
-  /** Authenticates again if the token has expired. */
-  async #call<Init, Response>(
+  #call<Init, Response>(
     { typeName: service }: { readonly typeName: string },
     method: UnaryMethod<Init, Response>,
     request: NoInfer<Init>,
   ): Promise<Response> {
-    const send = async (): Promise<Response> => {
+    return this.#run(method, (call) => this.#channel.call(method, { ...call, service, request }));
+  }
+
+  /** Authenticates again if the token has expired. */
+  async #run<Result>(
+    method: { readonly name: string },
+    work: (call: Pick<UnaryCall<never>, 'headers' | 'timeoutMs'>) => Promise<Result>,
+  ): Promise<Result> {
+    const { keyspace, token: clusterToken } = this.#target;
+    const send = async (): Promise<Result> => {
       this.#token ??= this.#authenticate();
-      const token = await this.#token;
-      const headers = token === '' ? {} : { token };
-      return await this.#channel.call(method, {
-        service,
-        request,
-        headers,
-        timeoutMs: this.#timeoutMs,
+      const token = await (clusterToken?.() ?? this.#token).catch((error: unknown) => {
+        this.#token = undefined;
+        throw error;
       });
+      const headers = { ...(keyspace && headersFor(keyspace)), ...(token && { token }) };
+      return await work({ headers, timeoutMs: this.#timeoutMs });
     };
     const used = this.#token;
     try {
@@ -148,14 +252,18 @@ export class EtcdClient implements Server, Disposable {
         return send();
       });
     } catch (error) {
-      const { code, text } = MatrixError.from(error);
-      const message = `${this.description} failed in ${method.name}: ${text}`;
-      // The usual codes would add advice about the credentials for the cluster.
-      if (code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED')
-        throw new CliError('denied', message, 'ETCD_DENIED');
-      // The command knows whether the copy has begun, and reports the outcome.
-      throw new MatrixError(code, message, { cause: error, outcome: 'not-applied' });
+      throw this.#explain(method, error);
     }
+  }
+
+  #explain(method: { readonly name: string }, error: unknown): Error {
+    const { code, text } = MatrixError.from(error);
+    const message = `${this.description} failed in ${method.name}: ${text}`;
+    // The usual codes would add advice about the credentials for the cluster.
+    if (code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED')
+      return new CliError('denied', message, 'ETCD_DENIED');
+    // The command knows whether the copy has begun, and reports the outcome.
+    return new MatrixError(code, message, { cause: error, outcome: 'not-applied' });
   }
 
   /** Empty without a user. */
@@ -173,6 +281,13 @@ function channelTo(target: EtcdTarget): EtcdChannel {
 
 export function hasCode(error: unknown, code: ErrorCode): boolean {
   return error instanceof MatrixError && error.code === code;
+}
+
+/** For `catch`. */
+export function ignore(code: ErrorCode): (error: unknown) => undefined {
+  return (error) => {
+    if (!hasCode(error, code)) throw error;
+  };
 }
 
 async function inGroups<Item>(

@@ -3,15 +3,20 @@
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { SecureContext } from 'node:tls';
+import { checkKeyspaceName } from '../../../lib/api/keyspace/keyspace-name.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
 import { parseHostPort } from '../../../lib/kernel/quantity.ts';
 import { readPem } from '../../../lib/tls/directory.ts';
 import { certificatesIn, type KeyPair, keyPairProblem } from '../../../lib/tls/pem.ts';
 import { trustOnly } from '../../../lib/wire/tcp/server-trust.ts';
+import type { Current } from '../../credentials.ts';
 import { CliError } from '../../exit-codes.ts';
 import { textOf } from '../../file-text.ts';
+import { isHttps, type Security } from '../../http/endpoints.ts';
+import { addressOf } from '../keyspace-connection.ts';
 
 export interface EtcdOptions {
+  readonly fromKeyspace?: string;
   readonly etcdCacert?: string;
   readonly etcdCert?: string;
   readonly etcdKey?: string;
@@ -24,6 +29,10 @@ export interface EtcdTarget {
   readonly address: string;
   readonly secureContext: SecureContext | undefined;
   readonly user: { readonly name: string; readonly password: string } | undefined;
+  /** For the etcd API of a MatrixKV cluster. */
+  readonly keyspace?: string | undefined;
+  /** Replaces `user`. */
+  readonly token?: Current<string> | undefined;
 }
 
 const PASSWORD_FILE_BYTES_MAX = 64 * 1024;
@@ -44,7 +53,17 @@ export async function etcdTargetOf(url: string, options: EtcdOptions): Promise<E
       ? trustOnly(await readCa(options), await readKeyPair(options))
       : undefined,
     user: await readUser(options),
+    keyspace: options.fromKeyspace && checkKeyspaceName(options.fromKeyspace),
   };
+}
+
+/** The etcd API of a keyspace at one endpoint of the command's own cluster. */
+export async function keyspaceTargetOf(
+  keyspace: string,
+  { endpoint, ca, keyPair, token }: Security & { readonly endpoint: string },
+): Promise<EtcdTarget> {
+  const secureContext = isHttps(endpoint) ? trustOnly(await ca?.(), await keyPair?.()) : undefined;
+  return { address: addressOf(endpoint), secureContext, user: undefined, keyspace, token };
 }
 
 async function readCa({ etcdCacert: path }: EtcdOptions): Promise<string | undefined> {

@@ -3,25 +3,31 @@
 import { existsSync } from 'node:fs';
 import type { KeyspaceSettings } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { CliError } from '../../exit-codes.ts';
+import type { Target } from '../../http/endpoints.ts';
 import type { CopyResult } from './copy.ts';
 import { type Copy, copyFromEtcd } from './copy-from-etcd.ts';
 import { copyToEtcd } from './copy-to-etcd.ts';
-import { EtcdClient } from './etcd-client.ts';
+import { EtcdClient, hasCode } from './etcd-client.ts';
 import { etcdSource } from './etcd-source.ts';
-import { type EtcdOptions, etcdTargetOf } from './etcd-target.ts';
+import { type EtcdOptions, etcdTargetOf, keyspaceTargetOf } from './etcd-target.ts';
+import { moveFromEtcd, moveToEtcd } from './move/moves.ts';
+import type { MoveOptions } from './move/run-move.ts';
 import { SnapshotFile } from './snapshot-file.ts';
 
 export interface CopyRequest extends Omit<Copy, 'etcd'> {
   /** The value of `--from` or `--to`. */
   readonly location: string;
   readonly options: EtcdOptions & { readonly timeout: number };
+  /** For `--follow`. */
+  readonly move: MoveOptions | undefined;
+  readonly cluster: Target;
 }
 
 export async function copyFrom(
   request: CopyRequest,
   settings: Partial<KeyspaceSettings>,
 ): Promise<CopyResult> {
-  const { location } = request;
+  const { location, move } = request;
   const isFile = existsSync(location);
   // The message does not quote the text, because it may be an address with a password.
   if (!isFile && !/:\/\/|^[^/]*:\d+\/?$/.test(location)) {
@@ -30,16 +36,43 @@ export async function copyFrom(
     throw new CliError('usage', text);
   }
   if (isFile) {
+    if (move !== undefined || request.options.fromKeyspace !== undefined)
+      throw new CliError('usage', '--follow and --from-keyspace need an address, and not a file');
     using file = new SnapshotFile(location);
     return await copyFromEtcd({ ...request, etcd: file }, settings);
   }
   using etcd = await connect(request);
-  return await copyFromEtcd({ ...request, etcd: etcdSource(etcd) }, settings);
+  if (move === undefined)
+    return await copyFromEtcd({ ...request, etcd: etcdSource(etcd) }, settings);
+  return await moveFromEtcd(
+    { ...request, ...move, etcd, connect: () => connect(request) },
+    settings,
+  );
 }
 
 export async function copyTo(request: CopyRequest): Promise<CopyResult> {
+  const { move } = request;
   using etcd = await connect(request);
-  return await copyToEtcd({ ...request, etcd });
+  if (move === undefined) return await copyToEtcd({ ...request, etcd });
+  return await moveToEtcd({ ...request, ...move, etcd, connect: () => connectToKeyspace(request) });
+}
+
+/** Uses the first endpoint that serves it. */
+async function connectToKeyspace({ name, cluster, options }: CopyRequest): Promise<EtcdClient> {
+  let failure: unknown;
+  for (const endpoint of cluster.endpoints) {
+    const target = await keyspaceTargetOf(name, { ...cluster, endpoint });
+    const client = new EtcdClient(target, options.timeout);
+    try {
+      await client.revision();
+      return client;
+    } catch (error) {
+      client[Symbol.dispose]();
+      if (!hasCode(error, 'UNAVAILABLE') && !hasCode(error, 'TIMEOUT')) throw error;
+      failure = error;
+    }
+  }
+  throw failure;
 }
 
 async function connect({ location, options }: CopyRequest): Promise<EtcdClient> {

@@ -115,7 +115,7 @@ export interface KeyspaceAmendment extends KeyspaceContent {
   readonly revision: number;
 }
 
-/** The limits of one `load` or `amend`. A single key and its value may be as large as the largest request. */
+/** The limits of one `load` or `amend`. A single key may be as large as the largest request. */
 export const KEYSPACE_LOAD_BYTES_MAX = 3 * 1024 * 1024;
 export const KEYSPACE_LOAD_ITEMS_MAX = 2000;
 

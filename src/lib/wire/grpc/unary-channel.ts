@@ -1,4 +1,4 @@
-// Makes unary calls to a gRPC server that is not a node, such as an etcd.
+// Calls a gRPC server that is not a node, such as an etcd.
 
 import type { SecureContext } from 'node:tls';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
@@ -29,6 +29,12 @@ export interface UnaryCall<Init> {
   readonly request: Init;
   readonly headers: Readonly<Record<string, string>>;
   readonly timeoutMs: number;
+}
+
+export interface CallStream<Init, Response> extends Disposable {
+  send(request: Init): void;
+  /** The timeout of the call applies to each response. The stream is over after a failure. */
+  next(): Promise<Response>;
 }
 
 const CODES: Partial<Record<status, ErrorCode>> = {
@@ -68,15 +74,13 @@ export class UnaryChannel {
     method: UnaryMethod<Init, Response>,
     { service, request, headers, timeoutMs }: UnaryCall<Init>,
   ): Promise<Response> {
-    const metadata = new Metadata();
-    for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
     return new Promise((resolve, reject) => {
       this.#client.makeUnaryRequest(
         `/${service}/${method.name}`,
         (message: Init) => view(method.request.encode(message)),
         (bytes) => method.response.decode(bytes),
         request,
-        metadata,
+        metadataOf(headers),
         { deadline: this.#clock.wallNow() + timeoutMs },
         (error, response) => {
           if (error !== null) reject(toError(error));
@@ -86,10 +90,55 @@ export class UnaryChannel {
     });
   }
 
+  /** A bidirectional stream. The server waits while the caller does not read. */
+  stream<Init, Response>(
+    method: UnaryMethod<Init, Response>,
+    { service, headers, timeoutMs }: Omit<UnaryCall<Init>, 'request'>,
+  ): CallStream<Init, Response> {
+    const call = this.#client.makeBidiStreamRequest(
+      `/${service}/${method.name}`,
+      (message: Init) => view(method.request.encode(message)),
+      (bytes) => method.response.decode(bytes),
+      metadataOf(headers),
+    );
+    let failure: MatrixError | undefined;
+    call.on('error', (error: ServiceError | Error) => {
+      // The iterator reports an error of its own when it closes the stream.
+      if (!('details' in error)) return;
+      const { code, text } = toError(error);
+      // A server that shuts down resets or cancels its streams.
+      failure ??= new MatrixError(code === 'INTERNAL' ? 'UNAVAILABLE' : code, text, {
+        cause: error,
+      });
+    });
+    const responses: AsyncIterator<Response> = call[Symbol.asyncIterator]();
+    const next = async (): Promise<Response> => {
+      const timer = this.#clock.after(timeoutMs, () => {
+        failure ??= new MatrixError('TIMEOUT', 'Deadline exceeded');
+        call.cancel();
+      });
+      const result = await responses.next().catch(() => undefined);
+      timer.cancel();
+      if (result?.done === false) return result.value;
+      throw failure ?? new MatrixError('UNAVAILABLE', 'The stream has ended');
+    };
+    return {
+      send: (request) => void call.write(request),
+      next,
+      [Symbol.dispose]: () => call.cancel(),
+    };
+  }
+
   /** Calls in flight still finish. */
   close(): void {
     this.#client.close();
   }
+}
+
+function metadataOf(headers: Readonly<Record<string, string>>): Metadata {
+  const metadata = new Metadata();
+  for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
+  return metadata;
 }
 
 function toError(error: ServiceError): MatrixError {

@@ -1,0 +1,77 @@
+// The user's side of a live move: its progress, and the line that says the writers have stopped.
+
+import { createInterface, type Interface } from 'node:readline';
+import { formatDuration } from '../../../../lib/kernel/quantity.ts';
+import { Progress, type ProgressState } from '../../../output/progress.ts';
+import type { Terminal } from '../../../output/terminal.ts';
+import type { MoveOptions, Stage, Writers } from './run-move.ts';
+
+export interface DialogOptions {
+  /** Set if the source is known to be a keyspace. */
+  readonly keyspace: string | undefined;
+  readonly quietFor: number | undefined;
+}
+
+const CONFIRMATION = 'stopped';
+
+export class MoveDialog implements MoveOptions, Disposable {
+  readonly writers: Writers;
+  readonly #terminal: Terminal;
+  readonly #instruction: string;
+  readonly #lines: Interface | undefined;
+  #shown: { readonly stage: Stage; readonly progress: Progress } | undefined;
+
+  constructor(terminal: Terminal, { keyspace, quietFor }: DialogOptions) {
+    this.#terminal = terminal;
+    this.writers = { areStopped: false, quietMs: quietFor ?? Number.POSITIVE_INFINITY };
+    if (quietFor !== undefined)
+      this.#instruction = `Stop the writers: the move ends after ${formatDuration(quietFor)} without a write`;
+    else if (keyspace !== undefined)
+      this.#instruction = `To end the move, run \`mkv keyspace set ${keyspace} --read-only\` in the source's cluster`;
+    else {
+      this.#instruction = `To end the move, stop the writers, and then type "${CONFIRMATION}" and Enter`;
+      // A shell suspends a background job that reads its terminal, so the other cases do not.
+      this.#lines = this.#listen();
+    }
+  }
+
+  // These are properties, so that they can be spread into the options of a move.
+  readonly onStage = (stage: Stage, state: ProgressState): void => {
+    if (this.#shown?.stage !== stage) {
+      this.#shown?.progress.stop();
+      this.#shown = {
+        stage,
+        progress: new Progress(this.#terminal, { label: stage, unit: 'keys' }),
+      };
+    }
+    this.#shown.progress.update(state);
+  };
+
+  readonly onReady = (): void => this.note(`Ready: both sides are equal. ${this.#instruction}`);
+
+  readonly note = (text: string): void => (this.#shown?.progress ?? this.#terminal).note(text);
+
+  /** Idempotent. */
+  stop(): void {
+    this.#shown?.progress.stop();
+    this.#lines?.removeAllListeners('close').close();
+  }
+
+  [Symbol.dispose](): void {
+    this.stop();
+  }
+
+  #listen(): Interface {
+    const lines = createInterface({ input: this.#terminal.input(), terminal: false });
+    lines.on('line', (line) => {
+      if (line.trim() === CONFIRMATION) this.writers.areStopped = true;
+      else this.note(this.#instruction);
+    });
+    return lines.on('close', () => {
+      if (this.writers.areStopped) return;
+      this.note(
+        'Warning: standard input has ended, so only a read-only source can end the move. A script can pass --quiet-for',
+      );
+    });
+  }
+}

@@ -1,0 +1,41 @@
+// Sets up a live move in either direction.
+
+import type { KeyspaceSettings } from '../../../../lib/api/keyspace/keyspace-service.ts';
+import { requestLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
+import { warnIfEtcdAllowsLess } from '../compare-limits.ts';
+import type { CopyResult } from '../copy.ts';
+import { beginLoad, type Copy } from '../copy-from-etcd.ts';
+import type { EtcdClient } from '../etcd-client.ts';
+import { etcdSource } from '../etcd-source.ts';
+import { EtcdMoveTarget } from './etcd-move-target.ts';
+import { KeyspaceTarget } from './keyspace-target.ts';
+import { type Move, type MoveOptions, runMove } from './run-move.ts';
+
+/** `connect` reaches the source, which is the etcd or the keyspace. */
+export type LiveCopy = Copy<EtcdClient> & MoveOptions & Pick<Move, 'connect'>;
+
+export async function moveFromEtcd(
+  copy: LiveCopy,
+  settings: Partial<KeyspaceSettings>,
+): Promise<CopyResult> {
+  const { name, keyspaces } = copy;
+  const load = await beginLoad({ ...copy, etcd: etcdSource(copy.etcd) }, settings);
+  const result = await runMove({ ...copy, start: load.summary, target: new KeyspaceTarget(load) });
+  const { liveBytes } = await keyspaces.service.status(name, keyspaces.limit());
+  return { ...result, sizeBytes: liveBytes };
+}
+
+export async function moveToEtcd(copy: LiveCopy): Promise<CopyResult> {
+  const { name, keyspaces } = copy;
+  const status = await keyspaces.service.status(name, keyspaces.limit());
+  await warnIfEtcdAllowsLess(copy, requestLimitsOf(status));
+  using source = await copy.connect();
+  const start = await source.summary();
+  // A wrong address fails here, whereas the move would wait for it.
+  await copy.etcd.revision();
+  using target = new EtcdMoveTarget({ ...copy, origin: `keyspace ${name} (${start.origin})` });
+  copy.onProgress({ done: 0 });
+  const result = await runMove({ ...copy, start, target });
+  const { liveBytes } = await keyspaces.service.status(name, keyspaces.limit());
+  return { ...result, sizeBytes: liveBytes };
+}

@@ -1,0 +1,52 @@
+// Reads the changes of all keys from a watch, up to the revision that the caller asks for.
+
+import type { KeyspaceKey } from '../../../../lib/api/keyspace/keyspace-service.ts';
+import { must } from '../../../../lib/kernel/assert.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { EtcdWatch } from '../etcd-client.ts';
+
+export class SourceChanges {
+  /** All changes up to it have been returned. */
+  revision: number;
+  readonly #watch: EtcdWatch;
+  /** The rest of the last response. */
+  #changes: KeyspaceKey[] = [];
+  #isFragment = false;
+  #lastReceived: number;
+
+  /** The watch starts after the revision. */
+  constructor(watch: EtcdWatch, revision: number) {
+    this.#watch = watch;
+    this.revision = revision;
+    this.#lastReceived = revision;
+  }
+
+  /** A deleted key has version 0. Fails with HISTORY_GONE if the source lacks a revision. */
+  async *upTo(goal: number): AsyncGenerator<readonly KeyspaceKey[]> {
+    // Every revision has a change, so the watch needs no progress notifications.
+    while (this.revision < goal) {
+      if (this.#changes.length === 0) await this.#receive();
+      const end = this.#changes.findIndex(({ modRevision }) => modRevision > goal);
+      // The next fragment may continue the last revision.
+      this.revision = end >= 0 ? goal : this.#lastReceived - Number(this.#isFragment);
+      yield this.#changes.splice(0, end >= 0 ? end : this.#changes.length);
+    }
+  }
+
+  async #receive(): Promise<void> {
+    const { events, fragment, canceled, cancelReason } = await this.#watch.next();
+    if (canceled) throw this.#gap(cancelReason || 'they are compacted');
+    this.#changes = events.map(({ kv }) => must(kv, 'An event must have a key'));
+    this.#isFragment = fragment;
+    for (const { modRevision } of this.#changes) {
+      // Some releases of etcd drop the deletes of a compacted revision (etcd#18089).
+      if (modRevision > this.#lastReceived + 1) throw this.#gap('its watch has skipped some');
+      this.#lastReceived = modRevision;
+    }
+  }
+
+  #gap(reason: string): MatrixError {
+    const text = `The source cannot send the changes after revision ${this.#lastReceived}: ${reason}`;
+    return new MatrixError('HISTORY_GONE', text);
+  }
+}
