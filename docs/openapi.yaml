@@ -1800,6 +1800,22 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/give-up:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    post:
+      tags: [keyspaces]
+      operationId: giveUpKeyspace
+      x-permission: admin
+      summary: Deletes a keyspace that has lost its quorum. Needs cluster version 16
+      description: It responds with 412 until the keyspace has had no leader for 20 s.
+      responses:
+        '204': { description: The name is free. The replicas of the keyspace are deleted when their nodes return. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/keyspaces/{name}/discard:
     parameters:
       - $ref: '#/components/parameters/keyspaceName'
@@ -3193,7 +3209,7 @@ components:
           description: |
             One of `prophet-elected`, `store-joined`, `store-up`, `store-disconnected`, `store-down`, `store-draining`,
             `store-drain-cancelled`, `store-removed`, `shard-split`, `shard-merged`, `operation-started`, `operation-finished`,
-            `operation-failed`, `repair-paused` and `repair-resumed`. Later releases may add types.
+            `operation-failed`, `repair-paused`, `repair-resumed` and `keyspace-given-up`. Later releases may add types.
         severity: { type: string, enum: [info, warning] }
         message: { type: string, description: What happened. The wording can change. }
         reason: { type: string, description: Why it happened. The wording can change. }

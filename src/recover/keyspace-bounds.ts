@@ -13,10 +13,15 @@ export function keyspaceBounds(reports: readonly NodeReport[]): readonly Uint8Ar
   // An unapplied split may be uncommitted, so it does not prove that its keyspace existed.
   const bounds = [...replicas.map(({ meta }) => meta), ...known]
     .flatMap(({ start, end }) => [start, end])
-    .filter(isReserved);
+    .filter((bound) => isReserved(bound) && mayEndShard(bound));
   if (bounds.length === 0 && !replicas.some(({ settled }) => isReserved(settled.start))) return [];
   const distinct = new Map([NATIVE_END, ...bounds].map((bound) => [toMapKey(bound), bound]));
   return [...distinct.values()].sort(compareBytes);
+}
+
+/** False for the start of a narrow shard. The keys before it need no shard (ADR 0072). */
+export function mayEndShard(bound: Uint8Array): boolean {
+  return bound.length <= NATIVE_END.length || bound.at(-1) === 0;
 }
 
 export function cutAt<Range extends KeyRange>(

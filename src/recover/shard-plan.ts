@@ -1,5 +1,5 @@
 // Plans the outcome for each shard: unchanged, restarted from one replica, or recreated empty. The
-// resulting shards cover every key exactly once.
+// resulting shards do not overlap, and cover every key except the unused ones between keyspaces.
 
 import { keyspaceOf } from '../lib/api/keyspace/keyspace-name.ts';
 import {
@@ -14,7 +14,7 @@ import { NO_ID, PROPHET_SHARD, type ReplicaId, type ShardId } from '../lib/kerne
 import { isReserved, nativeEnd } from '../lib/kernel/native-range.ts';
 import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
 import { type Group, pendingChildrenOf } from './groups.ts';
-import { cutAt } from './keyspace-bounds.ts';
+import { cutAt, mayEndShard } from './keyspace-bounds.ts';
 import type { NodeReport } from './node-report.ts';
 import { shareOut } from './shares.ts';
 import type { UnusedNumbers } from './unused-numbers.ts';
@@ -83,7 +83,10 @@ export function planShards(
   const shards = [...groups].filter(({ shardId }) => shardId !== PROPHET_SHARD);
   const shares = shareOut(shards);
   const restarted = shards.filter(({ canElect }) => !canElect);
-  const { salvaged, holes } = salvage(shards, shares.holes);
+  const { salvaged, holes } = salvage(
+    shards,
+    shares.holes.flatMap((hole) => withoutFreeKeys(hole, context.bounds)),
+  );
   const kept = restarted.map(
     (group): Kept => ({
       group,
@@ -111,6 +114,13 @@ export function planShards(
   });
   restarts.sort((a, b) => compareBytes(startOf(a), startOf(b)));
   return { plan: { untouched, restarts, empties }, living };
+}
+
+/** A hole before a narrow shard ends with the last keyspace that is known in it. */
+function withoutFreeKeys(hole: KeyRange, bounds: readonly Uint8Array[]): readonly KeyRange[] {
+  if (mayEndShard(hole.end)) return [hole];
+  const end = cutAt(hole, bounds).at(-2)?.end;
+  return end === undefined ? [] : [{ ...hole, end }];
 }
 
 /** A survivor that missed a split may have the only copy of the keys that were split off. */
@@ -200,7 +210,8 @@ function restartOf(
   const cuts = cutOut(newest.replica.settled, share).flatMap((cut) => cutAt(cut, context.bounds));
   const parts = cuts.map((cut, position) => {
     const isLast = position === cuts.length - 1;
-    return { ...cut, shardId: isLast ? shardId : context.unused.takeIds(2) };
+    const isKept = cut.isKept && mayEndShard(cut.end);
+    return { ...cut, isKept, shardId: isLast ? shardId : context.unused.takeIds(2) };
   });
   const restart = { shardId, node: newest.report.node, parts, voters, votersLeft };
   const { absorbed, isBlocked } = newest.replica;

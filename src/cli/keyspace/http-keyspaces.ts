@@ -79,6 +79,9 @@ export function httpKeyspaceService(
     delete: async (name, limit) => {
       await call({ method: 'DELETE', path: pathOf(name) }, limit);
     },
+    giveUp: async (name, limit) => {
+      await call({ method: 'POST', path: `${pathOf(name)}/give-up` }, limit);
+    },
     read: async ({ name, after }, limit) => {
       const query =
         after && `?revision=${after.revision}&after=${escaped(after.lastKey)}`;

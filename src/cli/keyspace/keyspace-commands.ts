@@ -71,6 +71,12 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .option('--yes', 'skip the confirmation prompt')
     .action((name: string, options: DeleteOptions) => runDelete(name, options, context));
   keyspace
+    .command('give-up')
+    .description('delete a keyspace that has lost its quorum, so that a backup can take its name')
+    .argument('<name>', 'the keyspace')
+    .option('--yes', 'skip the confirmation prompt')
+    .action((name: string, options: DeleteOptions) => runGiveUp(name, options, context));
+  keyspace
     .command('discard')
     .description('delete the unfinished replacement of a keyspace, and keep its current keys')
     .argument('<name>', 'the keyspace')
@@ -104,6 +110,8 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
   for (const one of keyspaces) noteReplacement(one, terminal);
   for (const { name, reason } of unavailable)
     terminal.note(`Warning: keyspace ${name} is unavailable: ${reason}`);
+  if (unavailable.length > 0)
+    terminal.note('Start its nodes again. If they are lost, see `mkv keyspace give-up --help`.');
   const all = [
     ...keyspaces,
     ...unavailable.map((one) => ({ ...one, phase: 'unavailable' as const })),
@@ -180,14 +188,26 @@ async function runDelete(
   options: DeleteOptions,
   context: CommandContext,
 ): Promise<void> {
-  checkKeyspaceName(name);
   const { terminal } = context;
-  if (options.yes !== true && (await askForName(name, terminal)) !== name)
-    throw new CliError('usage', `Nothing was deleted: type ${name} to confirm, or pass --yes`);
+  await confirmDeletion(name, options, terminal);
   const { service, limit } = await keyspacesOf(options, context);
   await service.delete(name, limit());
   if (options.output === 'json') return printJson(terminal, { name, deleted: true });
   terminal.out(`OK, deleted keyspace ${name}\n`);
+}
+
+async function runGiveUp(
+  name: string,
+  options: DeleteOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  await confirmDeletion(name, options, terminal);
+  const { service, limit } = await keyspacesOf(options, context);
+  await service.giveUp(name, limit());
+  if (options.output === 'json') return printJson(terminal, { name, deleted: true });
+  terminal.out(`OK, gave up keyspace ${name}\n`);
+  terminal.note(`Restore it with \`mkv restore LOCATION --keyspace ${name}\``);
 }
 
 async function runDiscard(
@@ -207,6 +227,16 @@ async function runDiscard(
       ? `OK, keyspace ${name} has no unfinished replacement\n`
       : `OK, discarded the replacement of keyspace ${name}\n`,
   );
+}
+
+async function confirmDeletion(
+  name: string,
+  { yes }: DeleteOptions,
+  terminal: Terminal,
+): Promise<void> {
+  checkKeyspaceName(name);
+  if (yes !== true && (await askForName(name, terminal)) !== name)
+    throw new CliError('usage', `Nothing was deleted: type ${name} to confirm, or pass --yes`);
 }
 
 /** Undefined without a terminal, because a script would wait forever. */

@@ -2,10 +2,13 @@
 // can send, so they take no key away from it (ADR 0060). To the native API, the shard that ends at
 // `NATIVE_END` is the last one.
 
-import { EMPTY, type KeyRange } from './bytes.ts';
+import { compareBytes, concatBytes, EMPTY, equalBytes, type KeyRange } from './bytes.ts';
 
 /** Longer than any native key or bound, so the length identifies a reserved key. It is stored. */
 export const NATIVE_END: Uint8Array = new Uint8Array(4099).fill(0xff);
+
+/** It sorts after the keys of all keyspaces, so the shard without an end always holds it. */
+export const KEY_OF_LAST_SHARD: Uint8Array = concatBytes(NATIVE_END, Uint8Array.of(0xff));
 
 export function isReserved(key: Uint8Array): boolean {
   return key.length >= NATIVE_END.length;
@@ -18,4 +21,23 @@ export function nativeEnd(end: Uint8Array): Uint8Array {
 
 export function nativeRange({ start, end }: KeyRange): KeyRange {
   return { start, end: nativeEnd(end) };
+}
+
+/** The only key that a shard above the native keys needs. */
+export function narrowStart({ end }: KeyRange): Uint8Array {
+  return end.length === 0 ? KEY_OF_LAST_SHARD : end.subarray(0, -1);
+}
+
+/** True for a shard above the native keys that holds the key of no other keyspace (ADR 0072). */
+export function isNarrow(shard: KeyRange): boolean {
+  return isReserved(shard.start) && equalBytes(shard.start, narrowStart(shard));
+}
+
+/**
+ * True if no shard holds the key. `next` is the first shard that Prophet knows at or after it. A
+ * gap before a shard that is not narrow may hide one that has not reported yet.
+ */
+export function isFreeBefore(key: Uint8Array, next: KeyRange | undefined): boolean {
+  if (next === undefined || !isReserved(key)) return false;
+  return isNarrow(next) && compareBytes(key, next.start) < 0;
 }

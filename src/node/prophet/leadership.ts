@@ -9,6 +9,7 @@ import { NO_ID } from '../../lib/kernel/ids.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 import type { ShardMeta } from '../core/shard/model/shard-meta.ts';
 import { isNewerEpoch, replicaOn } from '../core/shard/model/shard-meta.ts';
+import { CatalogLeader } from './catalog/catalog-leader.ts';
 import type { EventLog, NewEvent } from './events/event-log.ts';
 import { EventRecorder } from './events/event-recorder.ts';
 import { LeaderGauges, publishCircuitBreaker } from './gauges.ts';
@@ -51,6 +52,7 @@ export class Leadership {
   readonly heartbeats: Heartbeats;
   readonly registrations = new Registrations();
   readonly members: MemberManager;
+  readonly catalog: CatalogLeader;
   readonly memberOptions: MemberOptions;
   /** Resolves when the view and the routes include all persisted shards. */
   readonly loaded: Promise<void>;
@@ -100,6 +102,13 @@ export class Leadership {
     this.events = new EventRecorder({ machine, config, record });
     this.events.elected(options.local.name, term);
     this.#operators = new Operators(observer, this.events);
+    this.catalog = new CatalogLeader({
+      ...options,
+      heartbeats: this.heartbeats,
+      events: this.events,
+      routes: () => this.routes(),
+      cluster: (now) => this.cluster(now),
+    });
     this.loaded = this.#load(clock);
   }
 
@@ -124,7 +133,9 @@ export class Leadership {
 
   /** Call when a shard's record has changed. A newer report takes precedence. */
   notePersisted(shardId: ShardId): void {
-    const shard = this.#machine.state.shards.get(shardId);
+    const { shards, catalog } = this.#machine.state;
+    const shard = shards.get(shardId);
+    if (catalog.isDropped(shardId)) this.#routes.remove(shardId);
     if (shard === undefined || this.#isMerged(shard)) this.heartbeats.forget(shardId);
     else this.#insert(shard);
     this.#view.invalidate(shardId);
@@ -167,6 +178,7 @@ export class Leadership {
 
   #takeReport(storeId: StoreId, report: ShardReport): void {
     const { shard } = report;
+    if (this.#machine.state.catalog.isDropped(shard.id)) return;
     const before = this.heartbeats.meta(shard.id);
     // A frozen shard reports until its replicas are deleted.
     if (before === undefined && this.#isMerged(shard)) {
@@ -239,7 +251,7 @@ export class Leadership {
   }
 
   /**
-   * The bootstrap shards that this store must create: those that have not reported yet, and those
+   * The new shards that this store must create: those that have not reported yet, and those
    * whose leader reports the store's replica as down.
    */
   initialShardsFor(storeId: StoreId): readonly ShardMeta[] {

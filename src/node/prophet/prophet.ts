@@ -11,12 +11,17 @@ import { checkChange } from '../../lib/auth/policy-limits.ts';
 import type { Clock, Timer } from '../../lib/kernel/clock.ts';
 import { every } from '../../lib/kernel/clock.ts';
 import { descendsFrom } from '../../lib/kernel/cluster/cluster-lineage.ts';
-import { AUTH_VERSION, reportedVersion } from '../../lib/kernel/cluster/cluster-version.ts';
+import {
+  AUTH_VERSION,
+  CATALOG_VERSION,
+  reportedVersion,
+} from '../../lib/kernel/cluster/cluster-version.ts';
 import { resolveMembers } from '../../lib/kernel/cluster/membership.ts';
 import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
 import type { ReplicaId, StoreId } from '../../lib/kernel/ids.ts';
 import { NO_ID } from '../../lib/kernel/ids.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
+import type { CatalogLeader } from './catalog/catalog-leader.ts';
 import { checkSplit } from './cluster-limits.ts';
 import { EventLog } from './events/event-log.ts';
 import { resetGauges } from './gauges.ts';
@@ -355,6 +360,49 @@ export class Prophet {
     const members = resolveMembers(machine.state.membership, local.configured);
     const nodes = [...members, ...addressedStores(machine.state)];
     return { revision, nodes: nodes.map(({ name, address }) => ({ name, address })) };
+  }
+
+  async listKeyspaces(
+    _: protocol.Empty,
+    deadline: number,
+  ): Promise<protocol.ListKeyspacesResponse> {
+    return (await this.#catalog(deadline)).list();
+  }
+
+  async placeKeyspace(
+    request: protocol.PlaceKeyspaceRequest,
+    deadline: number,
+  ): Promise<protocol.PlaceKeyspaceResponse> {
+    return (await this.#catalog(deadline)).place(request, deadline);
+  }
+
+  async lastRevision(
+    { name }: protocol.LastRevisionRequest,
+    deadline: number,
+  ): Promise<protocol.LastRevisionResponse> {
+    await this.#catalog(deadline);
+    return { revision: this.#options.machine.state.catalog.lastRevisionOf(name) ?? 0 };
+  }
+
+  async giveUpKeyspace(
+    request: protocol.GiveUpKeyspaceRequest,
+    deadline: number,
+  ): Promise<protocol.Empty> {
+    return (await this.#catalog(deadline)).giveUp(request, deadline);
+  }
+
+  async reportKeyspaces(
+    request: protocol.ReportKeyspacesRequest,
+    deadline: number,
+  ): Promise<protocol.ReportKeyspacesResponse> {
+    return (await this.#catalog(deadline)).report(request, deadline);
+  }
+
+  /** The barrier keeps a deposed leader from confirming a keyspace that has been given up. */
+  async #catalog(deadline: number): Promise<CatalogLeader> {
+    if (this.#options.machine.state.clusterVersion < CATALOG_VERSION)
+      await this.#requireVersion(CATALOG_VERSION, deadline);
+    return (await this.#leadUpToDate(deadline)).catalog;
   }
 
   /** Raises the version if every node supports it, and otherwise names those that do not. */

@@ -319,3 +319,57 @@ export interface ChangePolicyResponse {
   /** Prophet's members and all stores, as of the commit or later. */
   readonly nodes: readonly MemberAddress[];
 }
+
+export interface CatalogEntry {
+  readonly name: string;
+  readonly shardId: ShardId;
+}
+
+export interface ListKeyspacesResponse {
+  /** In the order of their names. A shard may be vacant. */
+  readonly keyspaces: readonly CatalogEntry[];
+}
+
+export interface PlaceKeyspaceRequest {
+  readonly name: string;
+  /** The caller cannot reach these stores, which Prophet may not have noticed yet. */
+  readonly lostStoreIds: readonly StoreId[];
+}
+
+export interface PlaceKeyspaceResponse {
+  /** It belongs to another keyspace, or to native keys, if it must be split first. */
+  readonly shard: ShardMeta;
+}
+
+export interface LastRevisionRequest {
+  readonly name: string;
+}
+
+export interface LastRevisionResponse {
+  /** No dropped shard of the name has got further. 0 if there was none. */
+  readonly revision: number;
+}
+
+export interface GiveUpKeyspaceRequest extends CatalogEntry {
+  /** The revision that the caller's clock gives. */
+  readonly revisionFloor: number;
+}
+
+export interface KeyspaceReplica {
+  readonly shardId: ShardId;
+  readonly generation: number;
+  readonly revision: number;
+  readonly hasLeader: boolean;
+  readonly isRetired: boolean;
+}
+
+export interface ReportKeyspacesRequest {
+  readonly replicas: readonly KeyspaceReplica[];
+}
+
+export interface ReportKeyspacesResponse {
+  /** The store must delete these replicas. */
+  readonly droppedIds: readonly ShardId[];
+  /** These shards may release the keys of other names, at the reported generation. */
+  readonly narrowingIds: readonly ShardId[];
+}

@@ -313,6 +313,7 @@ const CALLS: readonly Call[] = [
   },
   { method: 'POST', path: `${KEYSPACE}/open`, url: '/v1/keyspaces/a/open?source=s', status: 204 },
   { ...aboutA('DELETE', KEYSPACE), status: 204 },
+  { ...aboutA('POST', `${KEYSPACE}/give-up`), status: 204 },
   { method: 'GET', path: '/v1/health', status: 200 },
   { method: 'GET', path: '/livez', status: 200 },
   { method: 'POST', path: '/v1/snapshots', init: { body: '{"perShard":true}' }, status: 201 },

@@ -318,6 +318,7 @@ export class Node {
       reports,
       authReports,
       etcdPorts: { name: nodeName, ports: this.etcd.ports.own },
+      catalog: this.etcd.catalog,
       onFatal,
     });
   }

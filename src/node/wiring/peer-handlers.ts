@@ -23,12 +23,14 @@ import type { ReadIndexQuery } from '../core/store/reads/read-indexes.ts';
 import type { IncomingCall, TransportHandlers } from '../core/transport/transport.ts';
 import { handleBackupCall } from '../features/backup/snapshot/backup-calls.ts';
 import type { SnapshotParticipant } from '../features/backup/snapshot/participant.ts';
+import type { InstalledEtcd } from '../features/etcd/install-etcd.ts';
 import { handlePinCall } from '../features/kv/reads/pin-calls.ts';
 import type { Pins } from '../features/kv/reads/pins.ts';
 import type { LocalMerges } from '../features/kv/resizing/local-merges.ts';
 import { handleReplicaHash } from '../integrity/consistency-check/hash-calls.ts';
 import type { AddressBook } from '../prophet/client/address-book.ts';
 import { handleProphetCall, type ProphetService } from '../prophet/client/prophet-calls.ts';
+import { readShard } from '../prophet/client/prophet-codec.ts';
 import {
   handleEventsCall,
   handleStatsCall,
@@ -61,6 +63,8 @@ export interface PeerHandlersOptions {
   readonly authReports?: AuthReports;
   /** Absent in tests without the etcd API. */
   readonly etcdPorts?: EtcdPortsResponseInit;
+  /** Absent in tests without the etcd API. */
+  readonly catalog?: InstalledEtcd['catalog'];
   /** Called when an invariant is violated. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -117,6 +121,14 @@ async function dispatch(
       return handleStatsCall(options.reports);
     case 'etcdPorts':
       return { case: 'etcdPorts', value: options.etcdPorts ?? {} };
+    case 'createReplica':
+      requireStore(options);
+      await options.catalog?.createReplica(readShard(request.value.shard));
+      return { case: 'createReplica', value: {} };
+    case 'servingLease': {
+      const leftMs = options.catalog?.leaseLeftMs(request.value.shardId) ?? 0;
+      return { case: 'servingLease', value: { leftMs } };
+    }
     case 'authStatus': {
       const query = { minRevision: request.value.minRevision, deadline: call.deadline };
       return { case: 'authStatus', value: (await options.authReports?.local(query)) ?? {} };

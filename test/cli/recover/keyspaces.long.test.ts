@@ -4,15 +4,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import { revisionFloorAt } from '../../../src/lib/api/kv/version-floor.ts';
+import { compareBytes, EMPTY, rangeContains, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import {
-  compareBytes,
-  EMPTY,
-  rangeContains,
-  toMapKey,
-  utf8,
-} from '../../../src/lib/kernel/bytes.ts';
+  CATALOG_VERSION,
+  SUPPORTED_CLUSTER_VERSION,
+} from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
-import { isReserved, NATIVE_END } from '../../../src/lib/kernel/native-range.ts';
+import { isReserved } from '../../../src/lib/kernel/native-range.ts';
 import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import { putTombstone } from '../../../src/node/core/shard/shard-records.ts';
@@ -32,6 +30,7 @@ import { describePlan } from '../../../src/recover/describe-plan.ts';
 import { makePlan, type Plan, type PlanRequest } from '../../../src/recover/plan.ts';
 import { ALL, startKeyspaces } from '../../node/cluster/keyspace-cluster.ts';
 import { replacementOf } from '../../node/cluster/replacement-steps.ts';
+import { checkCover } from '../../sim/invariants/coverage.ts';
 
 type Disks = Readonly<Record<string, MemoryState>>;
 
@@ -51,12 +50,12 @@ function nameOf(meta: ShardMeta): string {
   return isReserved(meta.end) ? 'native' : '';
 }
 
-/** Keyspace m is split off the last shard, then e off m, and then t off the last shard. */
-async function start() {
+/** Before version 16, m is split off the last shard, then e off m, and t off the last shard. */
+async function start(supportedVersion = SUPPORTED_CLUSTER_VERSION) {
   let recovered: Plan | undefined;
   const configOf = (name: string): Partial<NodeConfig> => {
     if (name === 'n4') return { roles: { isProphet: false, isData: false } };
-    if (recovered === undefined) return {};
+    if (recovered === undefined) return { supportedVersion };
     const members = recovered.prophet?.members ?? NODES;
     return {
       clusterId: recovered.decision.clusterId,
@@ -197,8 +196,12 @@ test('a keyspace that no survivor knows is created again above its lost revision
   await cluster.until(() => responses.some((one) => one.compactRevision > FLOOR), 'compacted');
 });
 
-test('every choice of survivors gives each key a shard of its kind', async () => {
-  const { beforeAll, beforeE, newest, current } = await start();
+for (const version of [CATALOG_VERSION - 1, CATALOG_VERSION])
+  test(`every choice of survivors gives each key a shard of its kind, at version ${version}`, () =>
+    checkEveryChoice(version));
+
+async function checkEveryChoice(version: number): Promise<void> {
+  const { beforeAll, beforeE, newest, current } = await start(version);
   const unapplied = [await withLogsOf(beforeAll, newest), await withLogsOf(beforeE, newest)];
   for (const [age, stale] of [undefined, beforeAll, beforeE, ...unapplied].entries()) {
     for (let choice = 0; choice < 2 ** SHARDS.length; choice += 1) {
@@ -227,13 +230,11 @@ test('every choice of survivors gives each key a shard of its kind', async () =>
       }
       assert.deepEqual(plan.keyspaces?.lost, lost.sort(), what);
       shards.sort((a, b) => compareBytes(a.start, b.start));
-      const starts = shards.map((shard) => toMapKey(shard.start));
-      assert.deepEqual([...starts, ''], ['', ...shards.map(({ end }) => toMapKey(end))], what);
-      assert.ok(starts.includes(toMapKey(NATIVE_END)), what);
+      checkCover(shards);
       assert.deepEqual(shards.slice(2).map(nameOf), SHARDS, what);
     }
   }
-});
+}
 
 test('a recovery keeps a finished replacement, and discards an unfinished one', async () => {
   const { admin, list, restart, pairs, cluster } = await start();

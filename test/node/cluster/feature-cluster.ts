@@ -14,7 +14,7 @@ export const textOf = (bytes: Uint8Array) => view(bytes).toString();
 
 export async function startFeatures(
   config: Partial<NodeConfig> = {},
-  options: NodeClusterOptions = {},
+  { nodes = 4, ...options }: NodeClusterOptions & { readonly nodes?: number } = {},
 ) {
   const counts = new Map<string, number>();
   const count = (name: string, by = 1) => void counts.set(name, (counts.get(name) ?? 0) + by);
@@ -24,7 +24,7 @@ export async function startFeatures(
     if (name === 'matrixkv_store_shards_asleep') asleep.push(value);
   };
   const roles = { isProphet: false, isData: false };
-  const cluster = await NodeCluster.start(4, {
+  const cluster = await NodeCluster.start(nodes, {
     observer: { ...NOOP_OBSERVER, metrics: { ...NOOP_OBSERVER.metrics, count, gauge } },
     configOf: (name) => (name === 'n4' ? { ...config, roles } : config),
     ...options,

@@ -37,6 +37,8 @@ async function start(config: Partial<NodeConfig> = {}) {
   const keyspaces = await startKeyspaces(config);
   const { cluster, native, create, put } = keyspaces;
   await create('k');
+  // The shard of the first keyspace soon narrows, which sends a waiting read to the leader.
+  await cluster.run(5000);
   await native.lead('n1');
   for (const key of KEYS) await native.put(key, key);
   for (const key of KEYS) await put(key, key);

@@ -191,6 +191,7 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'POST /v1/keyspaces/{name}/load': ['admin', '\0'.repeat(8)],
   'POST /v1/keyspaces/{name}/amend': ['admin', '\0'.repeat(8)],
   'GET /v1/keyspaces/{name}/loaded': ['admin'],
+  'POST /v1/keyspaces/{name}/give-up': ['admin'],
   'POST /v1/keyspaces/{name}/discard': ['admin', '?source=s'],
   'POST /v1/keyspaces/{name}/open': ['admin', '?source=s'],
   'GET /v1/keyspaces/{name}/head': ['monitor'],

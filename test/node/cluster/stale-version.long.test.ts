@@ -93,7 +93,8 @@ for (const [node, storedVersion] of [
 }
 
 test('a peer with an outdated release does not pass for an old cluster', async (t) => {
-  const { cluster, call } = await startFeatures();
+  // From version 16 on, Prophet lists the keyspaces.
+  const { cluster, call } = await startFeatures({ supportedVersion: 15 });
   const { node, transport } = cluster.member('n4');
   const rejection = new MatrixError('UNSUPPORTED', 'The node supports only versions up to 7');
   const send = transport.call.bind(transport);

@@ -1,5 +1,6 @@
 // The shards at their newest generation cover the key space without gaps or overlaps (lesson 8).
-// Merged shards do not count. This is checked after every write that changes a range.
+// Merged shards do not count, and keyspaces may leave gaps before a narrow shard (ADR 0072). This is
+// checked after every write that changes a range.
 
 import {
   compareBytes,
@@ -9,13 +10,20 @@ import {
   isEmptyRange,
 } from '../../../src/lib/kernel/bytes.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';
+import { isFreeBefore, narrowStart } from '../../../src/lib/kernel/native-range.ts';
 import { type ShardMeta, supersedes } from '../../../src/node/core/shard/model/shard-meta.ts';
 import type { MetaRecord } from '../../../src/node/core/shard/shard-records.ts';
+import type { DroppedShards } from './dropped-shards.ts';
 import type { WriteSeen } from './stored-machine.ts';
 import { violated } from './violation.ts';
 
 export class Coverage {
   readonly #newest = new Map<ShardId, ShardMeta>();
+  readonly #dropped: DroppedShards;
+
+  constructor(dropped: DroppedShards) {
+    this.#dropped = dropped;
+  }
 
   written({ machine, before }: WriteSeen): void {
     let isChanged = false;
@@ -29,7 +37,10 @@ export class Coverage {
       isChanged = true;
     }
     if (!isChanged) return;
-    const all = [...this.#newest.values()];
+    // A dropped shard explains a gap before a shard that is still wide.
+    const all = [...this.#newest.values()].map((meta) =>
+      this.#dropped.has(meta.id) ? { ...meta, start: narrowStart(meta) } : meta,
+    );
     checkCover(all.filter((old) => !all.some((newer) => supersedes(newer, old))));
   }
 }
@@ -50,10 +61,11 @@ function isSplitAndRemoved({ state, meta }: MetaRecord, old: MetaRecord | undefi
 /** Throws InvariantViolation. */
 export function checkCover(metas: readonly ShardMeta[]): void {
   let reached: Uint8Array | undefined;
-  for (const { id, start, end } of metas.toSorted((a, b) => compareBytes(a.start, b.start))) {
+  for (const meta of metas.toSorted((a, b) => compareBytes(a.start, b.start))) {
+    const { id, start, end } = meta;
     const expected = reached ?? EMPTY;
     const isBehindTheEnd = reached !== undefined && reached.length === 0;
-    if (isBehindTheEnd || !equalBytes(start, expected)) {
+    if (isBehindTheEnd || !(equalBytes(start, expected) || isFreeBefore(expected, meta))) {
       violated(
         `Shard ${id} begins at ${describeBytes(start)}, the shards before it end at ` +
           (isBehindTheEnd ? 'the last key' : describeBytes(expected)),

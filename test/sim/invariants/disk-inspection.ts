@@ -15,6 +15,7 @@ import {
   rangeContains,
 } from '../../../src/lib/kernel/bytes.ts';
 import { PROPHET_SHARD, type ReplicaId, type ShardId } from '../../../src/lib/kernel/ids.ts';
+import { isFreeBefore, isReserved } from '../../../src/lib/kernel/native-range.ts';
 import {
   replicaById,
   type ShardMeta,
@@ -255,7 +256,10 @@ function checkCover(
   let reached: Uint8Array = EMPTY;
   for (const [position, meta] of ordered.entries()) {
     const isNext = equalBytes(meta.start, reached) && (position === 0 || reached.length > 0);
-    if (!isNext) {
+    if (!isNext && !isFreeBefore(reached, meta)) {
+      // The next shard has yet to narrow, or the replicas of a dropped one to be deleted.
+      if (isReserved(reached))
+        return unfinished(`Shard ${meta.id} is not narrow, or is duplicated`);
       // A store deletes the source of a merge before it applies the merge.
       const fillsHole = ({ start, end }: KeyRange): boolean =>
         equalBytes(start, reached) && equalBytes(end, meta.start);

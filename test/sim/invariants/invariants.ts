@@ -10,6 +10,7 @@ import type { Envelope } from '../../../src/node/core/transport/transport.ts';
 import { AppliedStates } from './applied-states.ts';
 import { CommitTerms } from './commit-terms.ts';
 import { Coverage } from './coverage.ts';
+import { DroppedShards } from './dropped-shards.ts';
 import { ForgottenVotes } from './forgotten-votes.ts';
 import { checkHardStates } from './hard-states.ts';
 import { Leaders } from './leaders.ts';
@@ -35,8 +36,9 @@ export class Invariants {
   readonly #logs = new ReplicatedLogs();
   readonly #commitTerms = new CommitTerms();
   readonly #states = new AppliedStates();
-  readonly #coverage = new Coverage();
-  readonly #removals = new Removals(this.#logs);
+  readonly #dropped = new DroppedShards();
+  readonly #coverage = new Coverage(this.#dropped);
+  readonly #removals = new Removals(this.#logs, this.#dropped);
   readonly #effects = new SingleEffects();
   readonly #outcomes = new TransactionOutcomes();
 
@@ -53,6 +55,7 @@ export class Invariants {
     this.#logs.written(seen);
     this.#commitTerms.written(seen);
     this.#states.written(seen);
+    this.#dropped.written(seen);
     this.#coverage.written(seen);
     this.#removals.written(seen);
     this.#effects.written(seen);

@@ -1,10 +1,11 @@
 // A replica is removed only with proof (lesson 9): some disk holds a member list that is newer than
-// the replica's own and no longer includes it, or the merge of its shard is committed. Its
+// the replica's own and no longer includes it, or its shard was merged or dropped. Its
 // tombstone prevents the id from returning.
 
 import { describeBytes, isEmptyRange, rangeContains } from '../../../src/lib/kernel/bytes.ts';
 import type { ReplicaId, ShardId } from '../../../src/lib/kernel/ids.ts';
 import { replicaById, type ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
+import type { DroppedShards } from './dropped-shards.ts';
 import { Merges } from './merges.ts';
 import type { ReplicatedLogs } from './replicated-logs.ts';
 import type { WriteSeen } from './stored-machine.ts';
@@ -14,8 +15,10 @@ export class Removals {
   /** The newest member list on any disk, by shard. */
   readonly #newest = new Map<ShardId, ShardMeta>();
   readonly #merges: Merges;
+  readonly #dropped: DroppedShards;
 
-  constructor(logs: ReplicatedLogs) {
+  constructor(logs: ReplicatedLogs, dropped: DroppedShards) {
+    this.#dropped = dropped;
     this.#merges = new Merges(logs);
   }
 
@@ -37,7 +40,7 @@ export class Removals {
         violated(`${machine.name} lets replica ${now.replicaId} of shard ${shardId} come back`);
       }
       if (old.meta === undefined || old.meta.state === 'tombstone') continue;
-      if (!this.#merges.isCommitted(shardId))
+      if (!this.#merges.isCommitted(shardId) && !this.#dropped.has(shardId))
         this.#check(shardId, old.meta.replicaId, machine.name);
       if (this.#merges.isProposed(shardId) && isEmptyRange(now.meta))
         checkEmpty(machine, old.meta.meta);

@@ -138,6 +138,11 @@ export interface KeyspaceService {
   /** Closes the keyspace. The deletion of its data may continue after the call. */
   delete(name: string, limit: WaitLimit): Promise<void>;
   /**
+   * Deletes a keyspace that has lost its quorum. Fails with PRECONDITION_FAILED until it has had no
+   * leader for `GIVE_UP_AFTER_MS`.
+   */
+  giveUp(name: string, limit: WaitLimit): Promise<void>;
+  /**
    * Reads all keys at one revision, which is the newest without a cursor. The leader keeps that
    * revision for a minute after each page. Fails with HISTORY_GONE if it is lost nevertheless.
    */

@@ -64,6 +64,9 @@ export const REPLACEMENT_VERSION = 16;
 /** A loading keyspace accepts overwrites and deletes, and can be read, for a live move. */
 export const AMENDMENT_VERSION = 16;
 
+/** Prophet creates and drops the shards of keyspaces, which hold only their own keys. */
+export const CATALOG_VERSION = 16;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 16;
 

@@ -7,7 +7,7 @@
 // Leaders are cached separately, with their terms.
 //
 // Invariants: pieces are sorted by start key, do not overlap, and are within their shard's range;
-// the generation of a cached key never decreases, except through `correct`; the term of a cached
+// the generation of a cached key never decreases, except through `correct` and `remove`; the term of a cached
 // leader never decreases.
 
 import { forgetOldest } from '../../../lib/collections/forget-oldest.ts';
@@ -68,6 +68,11 @@ export class RouteCache {
   correct(wrong: ShardMeta, reported: ShardMeta): void {
     this.#pieces.removeAll(({ shard }) => shard === wrong);
     this.insert(reported);
+  }
+
+  /** Forgets the routes of keys that no shard holds. */
+  remove(range: KeyRange): void {
+    for (const piece of this.#pieces.overlapping(range)) this.#pieces.replace(piece, []);
   }
 
   leaderOf(shardId: ShardId): LeaderHint | undefined {

@@ -2,10 +2,11 @@
 // Prophet, with one lookup in flight at a time. Once a route is cached, the data path does not need
 // Prophet (lesson 21), because the hints in rejections keep the route current (lesson 10).
 
-import { EMPTY, rangeContains, unsharedRange } from '../../../lib/kernel/bytes.ts';
+import { EMPTY, keyAfter, rangeContains, unsharedRange } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError, type RouteHint } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../lib/kernel/ids.ts';
+import { isFreeBefore } from '../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { replicaById, type ShardMeta } from '../shard/model/shard-meta.ts';
@@ -44,7 +45,8 @@ export class RouteFinder {
 
   /**
    * Falls back to Prophet if the route is not known. Prophet's route may be stale, in which case
-   * the target store corrects it. Throws UNAVAILABLE or TIMEOUT.
+   * the target store corrects it. Throws UNAVAILABLE or TIMEOUT, or NOT_FOUND for the key of a
+   * keyspace without a shard.
    */
   async find(key: Uint8Array, deadline: number): Promise<ShardMeta> {
     for (;;) {
@@ -104,16 +106,17 @@ export class RouteFinder {
   async #lookUp(key: Uint8Array, deadline: number): Promise<ShardMeta> {
     const response = this.#fetch(key, deadline);
     this.#track(response);
-    await response;
+    const { isFree } = await response;
     const found = this.known(key);
     if (found !== undefined) return found;
+    if (isFree) throw new MatrixError('NOT_FOUND', 'No shard holds the key');
     throw new MatrixError(
       'UNAVAILABLE',
       'No shard holds the key yet because the cluster is starting',
     );
   }
 
-  async #fetch(key: Uint8Array, latest: number): Promise<void> {
+  async #fetch(key: Uint8Array, latest: number): Promise<{ readonly isFree: boolean }> {
     const { clock, prophet, cache, limits } = this.#options;
     const deadline = Math.min(latest, clock.now() + limits.lookupTimeoutMs);
     const request = { start: key, end: EMPTY, limit: limits.routesPerLookup };
@@ -122,13 +125,16 @@ export class RouteFinder {
       cache.insert(shard);
       if (leader !== undefined) cache.learnLeader(shard.id, leader);
     }
+    const isFree = isFreeBefore(key, routes[0]?.shard);
+    if (isFree) cache.remove({ start: key, end: keyAfter(key) });
+    return { isFree };
   }
 
   /**
    * Lets other requests wait for this lookup instead of starting their own. Only the request that
    * started it receives its error.
    */
-  #track(response: Promise<void>): void {
+  #track(response: Promise<unknown>): void {
     const forget = (): void => {
       this.#lookup = undefined;
     };

@@ -1,9 +1,10 @@
 // Computes the result of a split. New shards are split off on the left, and the last part keeps the
-// parent's id. The result depends only on the shard and the plan.
+// parent's id. The result depends only on the shard and the plan. If the plan's only part has no
+// id, the shard releases those keys to no other (ADR 0072).
 
 import { must } from '../../../lib/kernel/assert.ts';
 import { compareBytes } from '../../../lib/kernel/bytes.ts';
-import type { EntryId } from '../../../lib/kernel/ids.ts';
+import { type EntryId, NO_ID } from '../../../lib/kernel/ids.ts';
 import type { ShardMeta } from './model/shard-meta.ts';
 import type { SplitPlan } from './model/state-machine.ts';
 
@@ -32,16 +33,17 @@ export function splitShard(meta: ShardMeta, plan: SplitPlan): SplitResult | unde
   const created: ShardMeta[] = [];
   let start = meta.start;
   for (const part of plan.parts) {
-    created.push({
-      id: part.shardId,
-      start,
-      end: part.end,
-      epoch,
-      replicas: meta.replicas.map((replica, position) => ({
-        ...replica,
-        replicaId: must(part.replicaIds[position], 'A part must have an id for each replica'),
-      })),
-    });
+    if (part.shardId !== NO_ID)
+      created.push({
+        id: part.shardId,
+        start,
+        end: part.end,
+        epoch,
+        replicas: meta.replicas.map((replica, position) => ({
+          ...replica,
+          replicaId: must(part.replicaIds[position], 'A part must have an id for each replica'),
+        })),
+      });
     start = part.end;
   }
   return { rest: { ...meta, start, epoch }, created };
@@ -58,7 +60,9 @@ function fits(meta: ShardMeta, plan: SplitPlan): boolean {
     return (
       compareBytes(part.end, start) > 0 &&
       isInside &&
-      part.replicaIds.length === meta.replicas.length
+      (part.shardId === NO_ID
+        ? parts.length === 1
+        : part.replicaIds.length === meta.replicas.length)
     );
   });
 }

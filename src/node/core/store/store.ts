@@ -323,8 +323,8 @@ export class Store implements LocalStore {
     return this.#lifecycle.create(meta, local);
   }
 
-  /** For Prophet's group, whose local replica follows the membership. */
-  get lifecycle(): Pick<Lifecycle, 'joinProphet' | 'leaveProphet'> {
+  /** For the replicas whose existence Prophet decides, and not their own group. */
+  get lifecycle(): Pick<Lifecycle, 'joinProphet' | 'leaveProphet' | 'dropShard'> {
     return this.#lifecycle;
   }
 

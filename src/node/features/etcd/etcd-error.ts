@@ -116,6 +116,11 @@ export function failureOf(error: unknown): Failure | undefined {
   return error instanceof EtcdError ? error.failure : undefined;
 }
 
+export function ignoreNotFound(error: unknown): undefined {
+  if (failureOf(error) === 'keyspaceNotFound') return undefined;
+  throw error;
+}
+
 /** The client's error. `no leader` and `too many requests` promise that nothing was applied. */
 export function toEtcdError(error: EtcdError | MatrixError): EtcdError {
   if (!(error instanceof MatrixError)) return error;

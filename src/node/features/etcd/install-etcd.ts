@@ -13,8 +13,12 @@ import type { Router } from '../../core/routing/router.ts';
 import type { VersionGateOptions } from '../../core/routing/version-gate.ts';
 import type { ShardKind } from '../../core/shard/model/state-machine.ts';
 import type { Store } from '../../core/store/store.ts';
+import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { etcdMethods } from './api/methods.ts';
 import { requiringLeader } from './api/require-leader.ts';
+import { CatalogLink } from './catalog/catalog-link.ts';
+import { KeyspaceShards } from './catalog/keyspace-shards.ts';
+import { VacantShards } from './catalog/vacant-shards.ts';
 import { EtcdPorts, type EtcdPortsOptions } from './client/etcd-ports.ts';
 import { KeyReads } from './client/key-reads.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
@@ -41,6 +45,7 @@ export interface EtcdOptions
     KeyspaceChangesOptions {
   /** Real randomness, for ids. */
   readonly random: Random;
+  readonly prophet: ProphetService;
   readonly store: Store;
   readonly router: Router;
   readonly kind: ShardKind<KeyspaceMachine>;
@@ -54,6 +59,7 @@ export interface InstalledEtcd {
   readonly changes: ChangeService;
   readonly leaders: LeaderMonitor;
   readonly ports: EtcdPorts;
+  readonly catalog: Pick<CatalogLink, 'createReplica' | 'leaseLeftMs'>;
   skipLostRevisions(limit: WaitLimit): Promise<void>;
   /** What each keyspace uses of this node. */
   usage(): readonly KeyspaceReport[];
@@ -69,10 +75,13 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const thread = new ThreadShare({ clock, usage });
   const { clusterVersion } = options;
   const addresses = new KeyspaceAddresses();
-  const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion, addresses });
+  const catalog = new CatalogLink(options);
+  const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion, addresses, catalog });
   store.addService(leader);
   store.addService(new SpaceReview(onStore));
   store.addService(usage);
+  store.addService(catalog);
+  store.addService(new VacantShards({ ...onStore, onRetired: () => void catalog.report() }));
   options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
   // The member id is the store id. A node without a store still needs one that is not 0.
@@ -80,13 +89,15 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const router = new KeyspaceRouter({ ...options, memberId, usage, addresses });
   const leaders = new LeaderMonitor({ clock, router, store, kind, memberId, addresses });
   const ports = new EtcdPorts(options);
-  const keyspaces = new KeyspaceAdmin({ ...options, router });
+  const shards = new KeyspaceShards({ ...options, router, catalog });
+  const keyspaces = new KeyspaceAdmin({ ...options, router, shards });
   const feeds = new Feeds({ clock, router, leaders, usage });
   const { operations } = options.router;
   const keys = new KeyReads({
     store,
     kind,
     router,
+    catalog,
     operations,
     addresses,
     thread,
@@ -102,6 +113,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     changes: new KeyspaceChanges(router, options),
     leaders,
     ports,
+    catalog,
     skipLostRevisions: (limit) => keyspaces.skipLostRevisions(limit),
     usage: () => usage.report(),
     publishGauges: () => {

@@ -5,7 +5,7 @@
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { PeerRequest, PeerResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { PeerQuestion, PeerResponseBody } from '../../../lib/wire/protobuf/peer-messages.ts';
-import { checkedId } from '../../../lib/wire/protobuf/shard-codec.ts';
+import { checkedId, toShard } from '../../../lib/wire/protobuf/shard-codec.ts';
 import type * as protocol from '../protocol.ts';
 import * as policyCodec from './policy-codec.ts';
 import * as codec from './prophet-codec.ts';
@@ -24,6 +24,11 @@ interface Calls {
   readPolicy: Call<protocol.ReadPolicyRequest, protocol.ReadPolicyResponse>;
   preparePolicyChange: Call<protocol.Empty, protocol.PreparePolicyChangeResponse>;
   changePolicy: Call<protocol.ChangePolicyRequest, protocol.ChangePolicyResponse>;
+  listKeyspaces: Call<protocol.Empty, protocol.ListKeyspacesResponse>;
+  placeKeyspace: Call<protocol.PlaceKeyspaceRequest, protocol.PlaceKeyspaceResponse>;
+  lastRevision: Call<protocol.LastRevisionRequest, protocol.LastRevisionResponse>;
+  giveUpKeyspace: Call<protocol.GiveUpKeyspaceRequest, protocol.Empty>;
+  reportKeyspaces: Call<protocol.ReportKeyspacesRequest, protocol.ReportKeyspacesResponse>;
 }
 
 interface Call<Request, Response> {
@@ -117,6 +122,15 @@ const WIRE: { readonly [Name in CallName]: WireForm<Name> } = {
     toRequest: policyCodec.toChangeRequest,
     fromRequest: policyCodec.fromChangeRequest,
   },
+  listKeyspaces: SAME,
+  placeKeyspace: {
+    ...SAME,
+    toResponse: ({ shard }) => ({ shard: toShard(shard) }),
+    fromResponse: ({ shard }) => ({ shard: codec.readShard(shard) }),
+  },
+  lastRevision: SAME,
+  giveUpKeyspace: SAME,
+  reportKeyspaces: SAME,
 };
 
 /** One request, independent of the member that it is sent to. */

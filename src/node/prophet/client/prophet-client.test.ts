@@ -209,6 +209,13 @@ class Member implements ProphetService {
     return this.#answer(request, { revision: SAMPLE_POLICY.revision, policy: SAMPLE_POLICY });
   }
 
+  listKeyspaces = () => this.#answer('listKeyspaces', { keyspaces: [] });
+  placeKeyspace = (request: unknown) => this.#answer(request, { shard: SHARD });
+  lastRevision = (request: unknown) => this.#answer(request, { revision: 5 });
+  giveUpKeyspace = (request: unknown) => this.#answer(request, {});
+  reportKeyspaces = (request: unknown) =>
+    this.#answer(request, { droppedIds: [], narrowingIds: [] });
+
   preparePolicyChange(): Promise<protocol.PreparePolicyChangeResponse> {
     return this.#answer('preparePolicyChange', { revision: 4, wallMs: 1000 });
   }

@@ -87,6 +87,11 @@ class TestLink {
       readPolicy: NOT_ASKED,
       preparePolicyChange: NOT_ASKED,
       changePolicy: NOT_ASKED,
+      listKeyspaces: NOT_ASKED,
+      placeKeyspace: NOT_ASKED,
+      lastRevision: NOT_ASKED,
+      giveUpKeyspace: NOT_ASKED,
+      reportKeyspaces: NOT_ASKED,
     };
   }
 

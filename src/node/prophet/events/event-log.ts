@@ -16,6 +16,7 @@ export type EventType =
   | 'store-removed'
   | 'shard-split'
   | 'shard-merged'
+  | 'keyspace-given-up'
   | 'operation-started'
   | 'operation-finished'
   | 'operation-failed'
@@ -60,6 +61,7 @@ const WARNINGS: ReadonlySet<EventType> = new Set<EventType>([
   'store-disconnected',
   'store-down',
   'operation-failed',
+  'keyspace-given-up',
   'repair-paused',
 ]);
 

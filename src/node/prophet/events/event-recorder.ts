@@ -105,6 +105,12 @@ export class EventRecorder implements OperatorListener {
     });
   }
 
+  givenUp(name: string, shardId: ShardId): void {
+    const message = `Keyspace ${name} was given up`;
+    const reason = 'It had lost its quorum';
+    this.#options.record({ type: 'keyspace-given-up', message, reason, shardId });
+  }
+
   circuitBreakerChanged(isTripped: boolean): void {
     const { config, record } = this.#options;
     if (isTripped) {

@@ -8,6 +8,7 @@ import type { ErrorCode } from '../../../lib/kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import type { CatalogState } from '../catalog/catalog-state.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { Command } from './commands.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
@@ -20,6 +21,7 @@ export interface ProphetState extends ClusterFacts {
   /** The Prophet members that have taken part, by name, with the nonces of their disks. */
   readonly members: ReadonlyMap<string, Uint8Array>;
   readonly policy: Policy;
+  readonly catalog: Pick<CatalogState, 'isDropped' | 'lastRevisionOf'>;
 }
 
 export interface Rejection {

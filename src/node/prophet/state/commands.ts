@@ -9,6 +9,12 @@ import { isErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../core/shard/model/shard-meta-codec.ts';
+import {
+  type DroppedShard,
+  type KeyspacePlacement,
+  readDropped,
+  writeDropped,
+} from '../catalog/catalog-state.ts';
 import type { ChangePolicyRequest, RecoveryDecision, RegisterStoreRequest } from '../protocol.ts';
 import { readChangeRequest, writeChangeRequest } from './policy-records.ts';
 import type { StoreLifecycle } from './records.ts';
@@ -41,7 +47,10 @@ export type Command =
   // This command requires cluster version 3.
   | ({ readonly type: 'change-policy' } & ChangePolicyRequest)
   // This command requires cluster version 7.
-  | { readonly type: 'delete-shards'; readonly shardIds: readonly ShardId[] };
+  | { readonly type: 'delete-shards'; readonly shardIds: readonly ShardId[] }
+  // These commands require cluster version 16.
+  | ({ readonly type: 'add-keyspace' } & KeyspacePlacement)
+  | ({ readonly type: 'drop-keyspace' } & DroppedShard);
 
 /**
  * Depending on the command, `value` is an id, a count, a revision, or a boolean as 0 or 1.
@@ -65,6 +74,8 @@ const TAGS: Readonly<Record<Command['type'], number>> = {
   'put-membership': 10,
   'change-policy': 11,
   'delete-shards': 12,
+  'add-keyspace': 13,
+  'drop-keyspace': 14,
 };
 
 export function encodeCommand(command: Command): Uint8Array {
@@ -90,6 +101,12 @@ export function encodeCommand(command: Command): Uint8Array {
       writer.u32(command.shardIds.length);
       for (const id of command.shardIds) writer.u64(id);
       return writer.finish();
+    case 'add-keyspace':
+      writer.text(command.name).u32(command.storeIds.length);
+      for (const id of command.storeIds) writer.u64(id);
+      return writer.finish();
+    case 'drop-keyspace':
+      return writeDropped(writer, command).finish();
     case 'extend-ids':
       return writer.u32(command.count).finish();
     case 'put-config':
@@ -139,6 +156,12 @@ function readBody(reader: ByteReader): Command {
       return { type: 'put-shards', shards: readList(reader, decodeShardMeta) };
     case TAGS['delete-shards']:
       return { type: 'delete-shards', shardIds: readList(reader, (item) => item.u64()) };
+    case TAGS['add-keyspace']: {
+      const name = reader.text();
+      return { type: 'add-keyspace', name, storeIds: readList(reader, (item) => item.u64()) };
+    }
+    case TAGS['drop-keyspace']:
+      return { type: 'drop-keyspace', ...readDropped(reader) };
     case TAGS['extend-ids']:
       return { type: 'extend-ids', count: reader.u32() };
     case TAGS['put-config']:

@@ -3,7 +3,7 @@
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import type { StoreId } from '../../../lib/kernel/ids.ts';
-import type { Epoch, ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { type Epoch, NEW_CONF_VERSION, type ShardMeta } from '../../core/shard/model/shard-meta.ts';
 
 const FIRST_EPOCH: Epoch = { generation: 1, confVersion: 1 };
 
@@ -32,8 +32,9 @@ export function initialShards(
   });
 }
 
-/** True if neither the range nor the replicas have changed since the bootstrap. */
+/** True if neither the range nor the replicas have changed since Prophet created the shard. */
 export function isInitial(shard: ShardMeta): boolean {
+  if (shard.epoch.confVersion === NEW_CONF_VERSION) return true;
   return (
     shard.epoch.generation === FIRST_EPOCH.generation &&
     shard.epoch.confVersion === FIRST_EPOCH.confVersion

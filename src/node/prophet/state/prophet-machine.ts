@@ -19,6 +19,7 @@ import type {
   StateReader,
 } from '../../core/shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../core/storage/checksum.ts';
+import { CatalogState } from '../catalog/catalog-state.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { KnownStore } from '../protocol.ts';
 import {
@@ -57,6 +58,7 @@ export class ProphetMachine implements StateMachine {
   #clusterVersion = FIRST_CLUSTER_VERSION;
   #membership: Membership | undefined;
   readonly #policy = new PolicyState();
+  #catalog = new CatalogState();
   readonly #initialShards = new Map<ShardId, ShardMeta>();
   #storesRevision = 0;
   #onShardChanged: (id: ShardId) => void = () => {};
@@ -71,6 +73,7 @@ export class ProphetMachine implements StateMachine {
       clusterVersion: this.#clusterVersion,
       membership: this.#membership,
       policy: this.#policy.policy,
+      catalog: this.#catalog,
     };
   }
 
@@ -79,7 +82,7 @@ export class ProphetMachine implements StateMachine {
     return this.#storesRevision;
   }
 
-  /** The shards that have not changed since the bootstrap. */
+  /** The shards that have not changed since Prophet created them. */
   initialShards(): Iterable<ShardMeta> {
     return this.#initialShards.values();
   }
@@ -108,6 +111,7 @@ export class ProphetMachine implements StateMachine {
     this.#shards.clear();
     this.#initialShards.clear();
     this.#members.clear();
+    this.#catalog = new CatalogState();
     this.#clusterVersion = FIRST_CLUSTER_VERSION;
     this.#membership = undefined;
     for (const { key, value } of entries) if (!isPolicyKey(key)) this.#loadRecord(key, value);
@@ -129,6 +133,8 @@ export class ProphetMachine implements StateMachine {
       this.#clusterVersion = records.decodeVersion(key, value);
     } else if (kind === records.RECORD_KINDS.membership) {
       this.#membership = records.decodeMembership(key, value);
+    } else if (kind === records.RECORD_KINDS.droppedShard) {
+      this.#catalog.load(key, value);
     } else {
       throw new CorruptRecordError(key, `unknown record kind ${kind}`);
     }
@@ -159,6 +165,11 @@ export class ProphetMachine implements StateMachine {
         return this.#putShards(command, batch);
       case 'delete-shards':
         return this.#deleteShards(command.shardIds, batch);
+      case 'add-keyspace':
+        return this.#addKeyspace(command, batch);
+      case 'drop-keyspace':
+        this.#catalog.drop(command, batch);
+        return this.#deleteShards([command.shardId], batch);
       case 'extend-ids':
         return this.#extendIds(command, batch);
       case 'put-config':
@@ -238,6 +249,7 @@ export class ProphetMachine implements StateMachine {
     }
     let accepted = 0;
     for (const shard of command.shards) {
+      if (this.#catalog.isDropped(shard.id)) continue;
       const known = this.#shards.get(shard.id);
       if (known !== undefined && !isNewerEpoch(shard.epoch, known.epoch)) continue;
       if (known === undefined && this.#shards.size >= LIMITS.shardsMax) continue;
@@ -246,6 +258,18 @@ export class ProphetMachine implements StateMachine {
       accepted += 1;
     }
     return done(accepted);
+  }
+
+  /** Returns the id of the new shard, or 0 unless the key is free. */
+  #addKeyspace(command: CommandOf<'add-keyspace'>, batch: ApplyBatch): CommandResult {
+    const known = { shards: this.#shards.values(), id: this.#cluster.nextId };
+    const shard = this.#catalog.newShard(command, known);
+    if (shard === undefined) return done(0);
+    const text = checkShard(shard);
+    if (text !== undefined) return rejected({ code: 'INVALID_ARGUMENT', text });
+    // This also allocates its ids.
+    this.#putShard(shard, batch);
+    return done(shard.id);
   }
 
   #deleteShards(ids: readonly ShardId[], batch: ApplyBatch): CommandResult {

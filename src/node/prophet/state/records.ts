@@ -58,6 +58,8 @@ export const RECORD_KINDS = {
   role: 8,
   user: 9,
   token: 10,
+  // This requires cluster version 16, and is defined in catalog/catalog-state.ts.
+  droppedShard: 11,
 } as const;
 
 export const PROPHET_RANGE: KeyRange = {
@@ -76,6 +78,10 @@ export function storeKey(id: number): Uint8Array {
 
 export function shardKey(id: number): Uint8Array {
   return new ByteWriter().u8(PREFIX).u8(RECORD_KINDS.shard).u64(id).finish();
+}
+
+export function droppedShardKey(id: number): Uint8Array {
+  return new ByteWriter().u8(PREFIX).u8(RECORD_KINDS.droppedShard).u64(id).finish();
 }
 
 export function memberKey(name: string): Uint8Array {

@@ -5,6 +5,7 @@ import { must } from '../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { SeededRandom } from '../../../lib/kernel/random.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { CatalogState } from '../catalog/catalog-state.ts';
 import type { ShardReport } from '../protocol.ts';
 import { FIRST_CLUSTER, type StoreRecord } from '../state/records.ts';
 import { Setting } from '../testing/prophet-world.ts';
@@ -54,6 +55,7 @@ function settingOf(...ids: readonly number[]) {
     clusterVersion: 1,
     membership: undefined,
     policy: EMPTY_POLICY,
+    catalog: new CatalogState(),
   };
   const onStatusChanged = (id: number): void => view.invalidate(id);
   const heartbeats = new Heartbeats({ startedAt: 0, shards, config: CONFIG, onStatusChanged });

@@ -8,6 +8,13 @@
 import { RangeList } from '../../../lib/collections/range-list.ts';
 import type { KeyRange } from '../../../lib/kernel/bytes.ts';
 import { compareBytes, EMPTY, endsAfter, isEmptyRange } from '../../../lib/kernel/bytes.ts';
+import type { ShardId } from '../../../lib/kernel/ids.ts';
+import {
+  isFreeBefore,
+  isNarrow,
+  isReserved,
+  narrowStart,
+} from '../../../lib/kernel/native-range.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { isNewerEpoch, supersedes } from '../../core/shard/model/shard-meta.ts';
 import { LIMITS } from '../prophet-config.ts';
@@ -25,6 +32,12 @@ export class RouteTable {
   /** Overwrites every older piece in the shard's range, and keeps the newer ones. */
   insert(shard: ShardMeta): void {
     if (isEmptyRange(shard)) return;
+    const own = isReserved(shard.start) ? this.#pieces.at(narrowStart(shard)) : undefined;
+    if (own?.id === shard.id && isNarrow(own) !== isNarrow(shard)) {
+      if (isNewerEpoch(own.epoch, shard.epoch)) return;
+      // No successor reports the keys that a shard has released.
+      if (isNarrow(shard)) this.remove(shard.id);
+    }
     const merged: ShardMeta[] = [];
     let cursor: Uint8Array | undefined = shard.start;
     let tail: ShardMeta | undefined;
@@ -50,6 +63,10 @@ export class RouteTable {
     this.#pieces.replace(shard, merged);
   }
 
+  remove(shardId: ShardId): void {
+    this.#pieces.removeAll(({ id }) => id === shardId);
+  }
+
   /** True if newer shards hold all its keys. A split always leaves it the last ones. */
   isMerged(shard: ShardMeta): boolean {
     let reached = shard.start;
@@ -73,8 +90,9 @@ export class RouteTable {
     let covered = this.#coveredUntil;
     if (covered === undefined) return false;
     const pieces = this.find({ start: covered, end: EMPTY }, LIMITS.shardsPerSlice);
-    for (const { start, end } of pieces) {
-      if (compareBytes(start, covered) > 0) return false;
+    for (const piece of pieces) {
+      const { start, end } = piece;
+      if (compareBytes(start, covered) > 0 && !isFreeBefore(covered, piece)) return false;
       covered = end;
       this.#coveredUntil = end.length === 0 ? undefined : end;
     }

@@ -44,6 +44,11 @@ class TestAdmin {
       readPolicy: notAsked,
       preparePolicyChange: notAsked,
       changePolicy: notAsked,
+      listKeyspaces: notAsked,
+      placeKeyspace: notAsked,
+      lastRevision: notAsked,
+      giveUpKeyspace: notAsked,
+      reportKeyspaces: notAsked,
       routes: (request) => this.cluster.routes(request),
       stores: async () => ({
         stores: [

@@ -116,6 +116,16 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
         return emptyResponse(204);
       },
     },
+    {
+      ...POST,
+      path: '/v1/keyspaces/{name}/give-up',
+      permission: 'admin',
+      summary: 'Deletes a keyspace that has lost its quorum',
+      handle: async (request) => {
+        await keyspaces.giveUp(nameOf(request), request.context);
+        return emptyResponse(204);
+      },
+    },
   ];
 }
 

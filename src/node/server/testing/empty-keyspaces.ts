@@ -16,6 +16,7 @@ export const EMPTY_KEYSPACES: KeyspaceService = {
   create: async ({ name }) => emptyKeyspace(name),
   configure: async ({ name }) => emptyKeyspace(name),
   delete: accept,
+  giveUp: accept,
   read: async () => ({ revision: 1, keys: [], isLast: true }),
   leases: async () => [],
   load: accept,

@@ -32,6 +32,9 @@ export interface ShardMeta extends KeyRange {
   readonly replicas: readonly ReplicaDescriptor[];
 }
 
+/** Of a shard that Prophet has added to a running cluster, until its replicas change. */
+export const NEW_CONF_VERSION = 0;
+
 /** An empty range, for a replica that holds no user data. */
 export const NO_KEYS: KeyRange = { start: Uint8Array.of(0), end: Uint8Array.of(0) };
 

@@ -12,9 +12,12 @@ import {
   type ShardId,
   type StoreId,
 } from '../../../../lib/kernel/ids.ts';
+import { isReserved } from '../../../../lib/kernel/native-range.ts';
 import { readLog } from '../../shard/log-store.ts';
 import {
   emptyMeta,
+  NEW_CONF_VERSION,
+  NO_KEYS,
   type ReplicaDescriptor,
   replicaById,
   replicaOn,
@@ -99,7 +102,7 @@ export class Lifecycle {
     if (existing?.isInitialised === true || existing?.isInstalling === true) return;
     if (engine.get(metaKey(meta.id)) !== undefined) return;
     // The group is already running, and the incoming snapshot is newer than the initial state.
-    if (host.isFilling(meta.id)) return;
+    if (host.isFilling(meta.id) || host.claimOf(meta.id) === 'opening') return;
     const conflict = host.conflict(meta.id, meta);
     if (conflict !== undefined) {
       const fields = { shard: meta.id, conflict };
@@ -114,7 +117,10 @@ export class Lifecycle {
       const batch = new OverlayBatch(engine);
       writeFirstState(batch, meta, local.replicaId);
       await submit(batch.operations());
-      await this.#open(meta, local.replicaId);
+      const replica = await this.#open(meta, local.replicaId);
+      // A client waits for this shard, so its first replica does not wait for a timeout.
+      if (meta.epoch.confVersion === NEW_CONF_VERSION)
+        this.#begin(replica, { campaigns: local === meta.replicas[0] });
     } catch (error) {
       this.#openFailed(meta, local.replicaId, error);
     }
@@ -144,16 +150,12 @@ export class Lifecycle {
 
   /** Opens a new shard whose initial state became durable with the split. */
   openSplit(meta: ShardMeta, wasLeader: boolean): void {
-    const { storeId, clock, enqueue, shardCreated, failed } = this.#options;
+    const { storeId, clock, failed } = this.#options;
     const local = replicaOn(meta, storeId());
     if (local === undefined) return;
     this.#splits.set(meta.id, { meta, at: clock.now(), skippedBy: new Set() });
     this.#open(meta, local.replicaId)
-      .then((replica) => {
-        if (wasLeader) replica.campaign();
-        enqueue(replica);
-        shardCreated(meta.id);
-      })
+      .then((replica) => this.#begin(replica, { campaigns: wasLeader }))
       .catch((error: unknown) => this.#openFailed(meta, local.replicaId, error))
       .catch(failed);
   }
@@ -232,6 +234,18 @@ export class Lifecycle {
       const ranges = replica?.machine.resizing?.sharedRanges() ?? [dataRange(old)];
       for (const range of ranges) reclaimer.emptied(range);
     }
+  }
+
+  /** Deletes the local replica of a shard that Prophet has dropped, and rejects all later ones. */
+  dropShard(shardId: ShardId): void {
+    const { host, quarantine, failed } = this.#options;
+    const isCorrupt = host.claimOf(shardId) === 'quarantine';
+    const meta = isCorrupt ? quarantine.get(shardId)?.meta : this.#provable(shardId)?.meta;
+    if (meta === undefined || host.get(shardId)?.isRemoved === true) return;
+    // Such a shard has no native keys, which the unknown range of a corrupt replica includes.
+    const swept = isReserved(meta.start) ? meta : { ...meta, ...NO_KEYS };
+    const removal = { proof: meta, swept, reason: 'was dropped by Prophet' };
+    this.#destroy({ meta, replicaId: LAST_ID }, removal).catch(failed);
   }
 
   /** Starts an empty replica of Prophet's group, which the leader fills with a snapshot. */
@@ -326,6 +340,12 @@ export class Lifecycle {
     host.add(replica);
     host.release(meta.id, 'opening');
     return replica;
+  }
+
+  #begin(replica: Replica, { campaigns }: { readonly campaigns: boolean }): void {
+    if (campaigns) replica.campaign();
+    this.#options.enqueue(replica);
+    this.#options.shardCreated(replica.shardId);
   }
 
   async #install(replica: Replica): Promise<void> {

@@ -29,6 +29,7 @@ import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
 import {
   AMENDMENT_VERSION,
+  CATALOG_VERSION,
   KEYSPACE_VERSION,
   READ_ONLY_VERSION,
   REPLACEMENT_VERSION,
@@ -45,7 +46,9 @@ import {
   type KeyspaceSettings as StoredSettings,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
-import { EtcdError, etcdError, type Failure, failureOf } from '../etcd-error.ts';
+import type { KeyspaceShards } from '../catalog/keyspace-shards.ts';
+import { surveyKeyspaces } from '../catalog/survey.ts';
+import { EtcdError, etcdError, type Failure, failureOf, ignoreNotFound } from '../etcd-error.ts';
 import { indexBytesMax, KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
@@ -57,6 +60,7 @@ export interface KeyspaceAdminOptions extends VersionGateOptions, RevisionFloorO
   /** Real randomness, because the ids of keyspaces must not repeat. */
   readonly random: Random;
   readonly router: KeyspaceRouter;
+  readonly shards: KeyspaceShards;
 }
 
 type RequestOf<Method extends keyof KeyspaceService> = Parameters<KeyspaceService[Method]>[0];
@@ -80,10 +84,13 @@ const FEATURES = {
   readOnly: { subject: 'A read-only keyspace', version: READ_ONLY_VERSION },
   amend: { subject: 'A live move', version: AMENDMENT_VERSION },
   replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
+  giveUp: { subject: 'Giving up a keyspace', version: CATALOG_VERSION },
 };
 const ZERO = Uint8Array.of(0);
 const RETENTION_MS_MIN = 1000;
 const DELETION_POLL_MS = 50;
+/** Longer than a failover. */
+const SURVEY_PATIENCE_MS = 4000;
 const PURGE_POLL_MS = 200;
 
 export class KeyspaceAdmin implements KeyspaceService {
@@ -95,27 +102,15 @@ export class KeyspaceAdmin implements KeyspaceService {
     this.#gate = new VersionGate(FEATURES, options);
   }
 
-  /** Visits the keyspaces' shards in key order. Each knows its name, so there is no catalog. */
   async list(limit: WaitLimit): Promise<readonly KeyspaceStatus[]> {
-    const found: KeyspaceStatus[] = [];
-    try {
-      for (let keyspace = ''; ; ) {
-        const { value } = await this.#options.router.describe(contextOf(keyspace, limit));
-        if (value.name === '') return found;
-        const status = statusOf(value);
-        if (status !== undefined) found.push(status);
-        keyspace = `${value.name}\0`;
-      }
-    } catch (thrown) {
-      const error = this.#gate.errorOf('keyspace', thrown);
-      // A cluster with a store of an older release has no keyspaces.
-      if (error instanceof MatrixError && error.code === 'UNSUPPORTED') return [];
-      throw error;
-    }
+    const { keyspaces, unavailable } = await this.#survey(limit, Number.POSITIVE_INFINITY);
+    const [first] = unavailable;
+    if (first === undefined) return keyspaces;
+    throw new MatrixError('UNAVAILABLE', `Keyspace ${first.name} is unavailable: ${first.reason}`);
   }
 
-  async survey(limit: WaitLimit): Promise<KeyspaceSurvey> {
-    return { keyspaces: await this.list(limit), unavailable: [] };
+  survey(limit: WaitLimit): Promise<KeyspaceSurvey> {
+    return this.#survey(limit, SURVEY_PATIENCE_MS);
   }
 
   status(name: string, limit: ReadLimit): Promise<KeyspaceStatus> {
@@ -127,7 +122,7 @@ export class KeyspaceAdmin implements KeyspaceService {
   }
 
   async create(request: RequestOf<'create'>, limit: WaitLimit): Promise<KeyspaceStatus> {
-    const { router, random } = this.#options;
+    const { router, random, shards } = this.#options;
     const { name, from: { source, revision } = { source: '', revision: 0 } } = request;
     const { quotaBytes = DEFAULT_KEYSPACE_SETTINGS.quotaBytes } = checkSettings(request);
     const { retentionMs = DEFAULT_KEYSPACE_SETTINGS.retentionMs } = request;
@@ -140,13 +135,17 @@ export class KeyspaceAdmin implements KeyspaceService {
     if (request.replace === true && (await this.#replace(request, limit)))
       return await this.#statusAfter('changed', name, limit);
     await this.#run(name, limit, async (context) => {
-      const shard = await router.read({ case: 'split', value: true }, 'description', context);
-      // The floor needs the first native shard, which a keyspace that is open must not wait for.
-      if (source === '' && statusOf(shard.value)?.phase === 'open')
-        throw etcdError('keyspaceExists', name);
-      const floor = source === '' ? this.#floor(context) : revisionFloor(this.#options, context);
-      const value = { ...state, revision: Math.max(revision, await floor) };
-      await router.command({ case: 'create', value }, context);
+      // A vacant shard may be dropped between the two steps.
+      for (let isCreated = false; !isCreated; ) {
+        await shards.create(context);
+        // The floor asks the first native shard, which an open keyspace must not wait for.
+        if (source === '' && (await this.#find(context))?.phase === 'open')
+          throw etcdError('keyspaceExists', name);
+        const floor = source === '' ? this.#floor(context) : revisionFloor(this.#options, context);
+        const value = { ...state, revision: Math.max(revision, await floor) };
+        const created = router.command({ case: 'create', value }, context);
+        isCreated = (await created.catch(ignoreNotFound)) !== undefined;
+      }
     });
     return await this.#statusAfter('created', name, limit);
   }
@@ -169,6 +168,12 @@ export class KeyspaceAdmin implements KeyspaceService {
       if (status?.phase !== 'deleting') return;
       await sleep(clock, DELETION_POLL_MS, limit.signal);
     }
+  }
+
+  giveUp(name: string, limit: WaitLimit): Promise<void> {
+    return this.#run(name, limit, (context) =>
+      this.#gate.run('giveUp', context, () => this.#options.shards.giveUp(context)),
+    );
   }
 
   read({ name, after: cursor }: RequestOf<'read'>, limit: ReadLimit): Promise<KeyspacePage> {
@@ -244,6 +249,19 @@ export class KeyspaceAdmin implements KeyspaceService {
     }
   }
 
+  async #survey(limit: WaitLimit, patienceMs: number): Promise<KeyspaceSurvey> {
+    const { clock, shards } = this.#options;
+    const entries = await shards.list(contextOf('', limit)).catch((thrown: unknown) => {
+      const error = this.#gate.errorOf('keyspace', thrown);
+      // A cluster with a store of an older release has no keyspaces.
+      if (error instanceof MatrixError && error.code === 'UNSUPPORTED') return [];
+      throw error;
+    });
+    const find = (name: string, deadline: number): Promise<KeyspaceStatus | undefined> =>
+      this.#find({ ...contextOf(name, { ...limit, deadline }), whenStalled: 'wait' });
+    return await surveyKeyspaces(entries, { clock, find, deadline: limit.deadline, patienceMs });
+  }
+
   /** False if the keyspace is not open. It waits for a purge for up to half the timeout. */
   #replace(request: RequestOf<'create'>, limit: WaitLimit): Promise<boolean> {
     const { clock, router } = this.#options;
@@ -300,8 +318,8 @@ export class KeyspaceAdmin implements KeyspaceService {
   }
 
   async #find(context: KeyspaceContext): Promise<KeyspaceStatus | undefined> {
-    const { value } = await this.#options.router.describe(context);
-    return value.name === context.keyspace ? statusOf(value) : undefined;
+    const { value } = (await this.#options.router.describe(context).catch(ignoreNotFound)) ?? {};
+    return value?.name === context.keyspace ? statusOf(value) : undefined;
   }
 
   #command(name: string, action: Action, limit: WaitLimit): Promise<unknown> {

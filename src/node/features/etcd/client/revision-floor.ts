@@ -9,6 +9,7 @@ import {
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { plansBehind } from '../../../../lib/kernel/cluster/cluster-lineage.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
+import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
 
 export interface RevisionFloorOptions {
   readonly clock: Clock;
@@ -22,15 +23,30 @@ export interface RevisionFloorOptions {
 /** Leaves room for 10^12 revisions of 14 digits. The clock gets there in 2049. */
 const FLOOR_MAX = 1e14 - 1e12;
 
-/** 0 in a cluster that was never restored or recovered. */
+/** Longer than a failover of the first native shard. */
+const ORIGIN_TIMEOUT_MS = 4000;
+
+/** 0 in a cluster that is known never to have been restored or recovered. */
 export async function revisionFloor(
   { clock, clusterId, origin }: RevisionFloorOptions,
   context: CallContext,
 ): Promise<number> {
-  const { isRestored, lastVersion } = await origin(context);
+  const now = clock.now();
+  const deadline = now + Math.min(ORIGIN_TIMEOUT_MS, (context.deadline - now) / 2);
+  // A floor is always safe, so a keyspace need not depend on that shard.
+  const { isRestored = true, lastVersion = 0 } =
+    (await origin({ ...context, deadline }).catch(ignoreCallFailure)) ?? {};
   if (!isRestored && plansBehind(clusterId) === 0) return 0;
   // The version has the time of the restore or recovery, in case this node's clock is wrong.
-  const floors = [revisionFloorAt(clock.wallNow()), revisionFloorOf(lastVersion)];
-  const floor = Math.max(0, ...floors.filter((one) => one <= FLOOR_MAX));
+  const floor = Math.max(clockFloor(clock), plausible(revisionFloorOf(lastVersion)));
   return aboveLostRevisions({ revision: 0, floor });
+}
+
+/** Above the revisions of every keyspace that has not been ahead of the clock. */
+export function clockFloor(clock: Clock): number {
+  return plausible(revisionFloorAt(clock.wallNow()));
+}
+
+function plausible(floor: number): number {
+  return floor <= FLOOR_MAX ? floor : 0;
 }

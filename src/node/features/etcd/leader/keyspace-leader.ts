@@ -3,10 +3,13 @@
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import {
+  type KeyspaceCommand,
   KeyspacePhase,
   type KeyspaceResponse,
+  type KeyspaceState,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ShardKind, StateMachine } from '../../../core/shard/model/state-machine.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
@@ -15,6 +18,7 @@ import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts';
 import type { MemoryAdmission } from '../../../core/store/space/memory-admission.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
+import type { CatalogLink } from '../catalog/catalog-link.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
@@ -33,6 +37,7 @@ export interface KeyspaceLeaderOptions extends StoreContext {
   readonly memory: MemoryAdmission;
   readonly thread: ThreadShare;
   readonly clusterVersion: () => number;
+  readonly catalog: CatalogLink;
 }
 
 /** How long a poll of the history waits for a change. */
@@ -63,16 +68,23 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   }
 
   async run(request: KeyspaceCall & ShardAddress, deadline: number): Promise<KeyspaceResponse> {
+    const { catalog } = this.#options;
     const call = { ...request, deadline };
+    const replica = this.#shards.get(call.shardId);
+    const isOwn = replica !== undefined && keyspaceOf(replica.meta) === call.name;
+    if (isOwn && !catalog.mayServe(replica))
+      await catalog.confirm(this.#shards.readerAt(call), call);
+    let response: KeyspaceResponse;
     try {
-      const meta = this.#options.host.userShard(call.shardId)?.meta;
-      const isOwn = meta !== undefined && keyspaceOf(meta) === call.name;
-      return await (isOwn ? this.#execute(call) : this.#executeAtNeighbour(call));
+      response = await (isOwn ? this.#execute(call) : this.#executeAtNeighbour(call));
     } catch (error) {
       const failure = failureOf(error);
       if (failure === undefined) throw error;
-      return { header: undefined, sizeBytes: 0, result: { case: 'failure', value: failure } };
+      response = { header: undefined, sizeBytes: 0, result: { case: 'failure', value: failure } };
     }
+    // The name may have a new shard by now, so this one cannot say that it is vacant.
+    if (replica?.machine.state.isRetired !== true) return response;
+    throw new MatrixError('SHARD_NOT_FOUND', `Shard ${call.shardId} is retired`);
   }
 
   publishGauges(): void {
@@ -129,7 +141,9 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const { case: type, value } = call.call;
     switch (type) {
       case 'command':
-        return this.#writes.run(value, call);
+        return value.action.case === 'create'
+          ? this.#create(value, value.action.value, call)
+          : this.#writes.run(value, call);
       case 'group':
         return this.#writes.runGroup(value, call);
       case 'history':
@@ -144,6 +158,17 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       default:
         return this.#reads.run(call);
     }
+  }
+
+  /** The leader asks, because the caller does not know which shard its command will reach. */
+  async #create(
+    command: KeyspaceCommand,
+    state: KeyspaceState,
+    call: Call,
+  ): Promise<KeyspaceResponse> {
+    const last = await this.#options.catalog.lastRevisionOf(this.#shards.leaderAt(call), call);
+    const value = { ...state, revision: Math.max(state.revision, last) };
+    return await this.#writes.run({ ...command, action: { case: 'create', value } }, call);
   }
 
   /** For a keyspace without a shard. It confirms the leadership first, or it could miss a split. */

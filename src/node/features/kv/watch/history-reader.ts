@@ -3,13 +3,12 @@
 
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import {
-  concatBytes,
   endsAfter,
   equalBytes,
   intersectRanges,
   type KeyRange,
 } from '../../../../lib/kernel/bytes.ts';
-import { NATIVE_END, nativeEnd } from '../../../../lib/kernel/native-range.ts';
+import { KEY_OF_LAST_SHARD, nativeEnd } from '../../../../lib/kernel/native-range.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import type { Operation } from '../../../core/routing/shard-operation.ts';
 import { lastKeyBefore } from '../keys/range-requests.ts';
@@ -25,9 +24,6 @@ export type Send = <Request, Result>(
   waitMs?: number,
 ) => Promise<Result>;
 
-/** The shard without an end keeps its history when it gives up its native keys. */
-const KEY_OF_LAST_SHARD = concatBytes(NATIVE_END, Uint8Array.of(0xff));
-
 /** The page covers the part of the range that belongs to `shard`. Throws HISTORY_GONE. */
 export async function readHistory(
   send: Send,
@@ -41,6 +37,7 @@ export async function readHistory(
   const range = intersectRanges(request.range, shard);
   while (page.originEnd !== undefined) {
     const { originEnd, position: upTo } = page;
+    // The shard without an end keeps its history when it gives up its native keys.
     const key = originEnd.length === 0 ? KEY_OF_LAST_SHARD : lastKeyBefore(originEnd);
     const origin = { key, range, upTo, waitMs: 0, mayOmitValues: false };
     page = await send(HISTORY, { ...request, ...origin }, context);

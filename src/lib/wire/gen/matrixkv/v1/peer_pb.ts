@@ -21,6 +21,65 @@ import {
   writeBackupResponse,
 } from './backup_pb.ts';
 import {
+  CATALOG_PROTO,
+  type CreateReplicaRequest,
+  type CreateReplicaRequestInit,
+  type CreateReplicaResponse,
+  type CreateReplicaResponseInit,
+  type GiveUpKeyspaceRequest,
+  type GiveUpKeyspaceRequestInit,
+  type GiveUpKeyspaceResponse,
+  type GiveUpKeyspaceResponseInit,
+  type LastRevisionRequest,
+  type LastRevisionRequestInit,
+  type LastRevisionResponse,
+  type LastRevisionResponseInit,
+  type ListKeyspacesRequest,
+  type ListKeyspacesRequestInit,
+  type ListKeyspacesResponse,
+  type ListKeyspacesResponseInit,
+  type PlaceKeyspaceRequest,
+  type PlaceKeyspaceRequestInit,
+  type PlaceKeyspaceResponse,
+  type PlaceKeyspaceResponseInit,
+  type ReportKeyspacesRequest,
+  type ReportKeyspacesRequestInit,
+  type ReportKeyspacesResponse,
+  type ReportKeyspacesResponseInit,
+  type ServingLeaseRequest,
+  type ServingLeaseRequestInit,
+  type ServingLeaseResponse,
+  type ServingLeaseResponseInit,
+  readCreateReplicaRequest,
+  readCreateReplicaResponse,
+  readGiveUpKeyspaceRequest,
+  readGiveUpKeyspaceResponse,
+  readLastRevisionRequest,
+  readLastRevisionResponse,
+  readListKeyspacesRequest,
+  readListKeyspacesResponse,
+  readPlaceKeyspaceRequest,
+  readPlaceKeyspaceResponse,
+  readReportKeyspacesRequest,
+  readReportKeyspacesResponse,
+  readServingLeaseRequest,
+  readServingLeaseResponse,
+  writeCreateReplicaRequest,
+  writeCreateReplicaResponse,
+  writeGiveUpKeyspaceRequest,
+  writeGiveUpKeyspaceResponse,
+  writeLastRevisionRequest,
+  writeLastRevisionResponse,
+  writeListKeyspacesRequest,
+  writeListKeyspacesResponse,
+  writePlaceKeyspaceRequest,
+  writePlaceKeyspaceResponse,
+  writeReportKeyspacesRequest,
+  writeReportKeyspacesResponse,
+  writeServingLeaseRequest,
+  writeServingLeaseResponse,
+} from './catalog_pb.ts';
+import {
   type EtcdPortsRequest,
   type EtcdPortsRequestInit,
   type EtcdPortsResponse,
@@ -198,6 +257,14 @@ export interface PeerRequest {
     | { case: 'readIndex'; value: ReadIndexRequest }
     | { case: 'etcdPorts'; value: EtcdPortsRequest }
     | { case: 'backup'; value: BackupRequest }
+    /** These need cluster version 16. */
+    | { case: 'listKeyspaces'; value: ListKeyspacesRequest }
+    | { case: 'placeKeyspace'; value: PlaceKeyspaceRequest }
+    | { case: 'lastRevision'; value: LastRevisionRequest }
+    | { case: 'giveUpKeyspace'; value: GiveUpKeyspaceRequest }
+    | { case: 'reportKeyspaces'; value: ReportKeyspacesRequest }
+    | { case: 'createReplica'; value: CreateReplicaRequest }
+    | { case: 'servingLease'; value: ServingLeaseRequest }
     | { case: undefined; value?: undefined };
 }
 
@@ -228,6 +295,13 @@ export interface PeerRequestInit {
     | { readonly case: 'readIndex'; readonly value: ReadIndexRequestInit }
     | { readonly case: 'etcdPorts'; readonly value: EtcdPortsRequestInit }
     | { readonly case: 'backup'; readonly value: BackupRequestInit }
+    | { readonly case: 'listKeyspaces'; readonly value: ListKeyspacesRequestInit }
+    | { readonly case: 'placeKeyspace'; readonly value: PlaceKeyspaceRequestInit }
+    | { readonly case: 'lastRevision'; readonly value: LastRevisionRequestInit }
+    | { readonly case: 'giveUpKeyspace'; readonly value: GiveUpKeyspaceRequestInit }
+    | { readonly case: 'reportKeyspaces'; readonly value: ReportKeyspacesRequestInit }
+    | { readonly case: 'createReplica'; readonly value: CreateReplicaRequestInit }
+    | { readonly case: 'servingLease'; readonly value: ServingLeaseRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -313,6 +387,27 @@ export function writePeerRequest(writer: MessageWriter, message: PeerRequestInit
       break;
     case 'backup':
       writer.message(30, message.request.value, writeBackupRequest);
+      break;
+    case 'listKeyspaces':
+      writer.message(31, message.request.value, writeListKeyspacesRequest);
+      break;
+    case 'placeKeyspace':
+      writer.message(32, message.request.value, writePlaceKeyspaceRequest);
+      break;
+    case 'lastRevision':
+      writer.message(33, message.request.value, writeLastRevisionRequest);
+      break;
+    case 'giveUpKeyspace':
+      writer.message(34, message.request.value, writeGiveUpKeyspaceRequest);
+      break;
+    case 'reportKeyspaces':
+      writer.message(35, message.request.value, writeReportKeyspacesRequest);
+      break;
+    case 'createReplica':
+      writer.message(36, message.request.value, writeCreateReplicaRequest);
+      break;
+    case 'servingLease':
+      writer.message(37, message.request.value, writeServingLeaseRequest);
       break;
   }
 }
@@ -574,6 +669,76 @@ export function readPeerRequest(
           ),
         };
         break;
+      case 31:
+        message.request = {
+          case: 'listKeyspaces',
+          value: readListKeyspacesRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'listKeyspaces' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 32:
+        message.request = {
+          case: 'placeKeyspace',
+          value: readPlaceKeyspaceRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'placeKeyspace' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 33:
+        message.request = {
+          case: 'lastRevision',
+          value: readLastRevisionRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'lastRevision' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 34:
+        message.request = {
+          case: 'giveUpKeyspace',
+          value: readGiveUpKeyspaceRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'giveUpKeyspace' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 35:
+        message.request = {
+          case: 'reportKeyspaces',
+          value: readReportKeyspacesRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'reportKeyspaces' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 36:
+        message.request = {
+          case: 'createReplica',
+          value: readCreateReplicaRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'createReplica' ? message.request.value : undefined,
+          ),
+        };
+        break;
+      case 37:
+        message.request = {
+          case: 'servingLease',
+          value: readServingLeaseRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'servingLease' ? message.request.value : undefined,
+          ),
+        };
+        break;
       default:
         reader.skip();
     }
@@ -609,6 +774,13 @@ export interface PeerResponse {
     | { case: 'readIndex'; value: ReadIndexResponse }
     | { case: 'etcdPorts'; value: EtcdPortsResponse }
     | { case: 'backup'; value: BackupResponse }
+    | { case: 'listKeyspaces'; value: ListKeyspacesResponse }
+    | { case: 'placeKeyspace'; value: PlaceKeyspaceResponse }
+    | { case: 'lastRevision'; value: LastRevisionResponse }
+    | { case: 'giveUpKeyspace'; value: GiveUpKeyspaceResponse }
+    | { case: 'reportKeyspaces'; value: ReportKeyspacesResponse }
+    | { case: 'createReplica'; value: CreateReplicaResponse }
+    | { case: 'servingLease'; value: ServingLeaseResponse }
     | { case: undefined; value?: undefined };
 }
 
@@ -640,6 +812,13 @@ export interface PeerResponseInit {
     | { readonly case: 'readIndex'; readonly value: ReadIndexResponseInit }
     | { readonly case: 'etcdPorts'; readonly value: EtcdPortsResponseInit }
     | { readonly case: 'backup'; readonly value: BackupResponseInit }
+    | { readonly case: 'listKeyspaces'; readonly value: ListKeyspacesResponseInit }
+    | { readonly case: 'placeKeyspace'; readonly value: PlaceKeyspaceResponseInit }
+    | { readonly case: 'lastRevision'; readonly value: LastRevisionResponseInit }
+    | { readonly case: 'giveUpKeyspace'; readonly value: GiveUpKeyspaceResponseInit }
+    | { readonly case: 'reportKeyspaces'; readonly value: ReportKeyspacesResponseInit }
+    | { readonly case: 'createReplica'; readonly value: CreateReplicaResponseInit }
+    | { readonly case: 'servingLease'; readonly value: ServingLeaseResponseInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
 }
@@ -728,6 +907,27 @@ export function writePeerResponse(writer: MessageWriter, message: PeerResponseIn
       break;
     case 'backup':
       writer.message(30, message.response.value, writeBackupResponse);
+      break;
+    case 'listKeyspaces':
+      writer.message(31, message.response.value, writeListKeyspacesResponse);
+      break;
+    case 'placeKeyspace':
+      writer.message(32, message.response.value, writePlaceKeyspaceResponse);
+      break;
+    case 'lastRevision':
+      writer.message(33, message.response.value, writeLastRevisionResponse);
+      break;
+    case 'giveUpKeyspace':
+      writer.message(34, message.response.value, writeGiveUpKeyspaceResponse);
+      break;
+    case 'reportKeyspaces':
+      writer.message(35, message.response.value, writeReportKeyspacesResponse);
+      break;
+    case 'createReplica':
+      writer.message(36, message.response.value, writeCreateReplicaResponse);
+      break;
+    case 'servingLease':
+      writer.message(37, message.response.value, writeServingLeaseResponse);
       break;
   }
 }
@@ -996,6 +1196,76 @@ export function readPeerResponse(
             reader,
             reader.end(),
             message.response.case === 'backup' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 31:
+        message.response = {
+          case: 'listKeyspaces',
+          value: readListKeyspacesResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'listKeyspaces' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 32:
+        message.response = {
+          case: 'placeKeyspace',
+          value: readPlaceKeyspaceResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'placeKeyspace' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 33:
+        message.response = {
+          case: 'lastRevision',
+          value: readLastRevisionResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'lastRevision' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 34:
+        message.response = {
+          case: 'giveUpKeyspace',
+          value: readGiveUpKeyspaceResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'giveUpKeyspace' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 35:
+        message.response = {
+          case: 'reportKeyspaces',
+          value: readReportKeyspacesResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'reportKeyspaces' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 36:
+        message.response = {
+          case: 'createReplica',
+          value: readCreateReplicaResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'createReplica' ? message.response.value : undefined,
+          ),
+        };
+        break;
+      case 37:
+        message.response = {
+          case: 'servingLease',
+          value: readServingLeaseResponse(
+            reader,
+            reader.end(),
+            message.response.case === 'servingLease' ? message.response.value : undefined,
           ),
         };
         break;
@@ -3948,7 +4218,8 @@ export function readRoute(
 }
 
 export interface RoutesResponse {
-  /** In key order, without gaps or overlaps once the cluster is bootstrapped. */ routes: Route[];
+  /** In key order, without overlaps. Once the cluster is bootstrapped, only keyspaces leave gaps. */
+  routes: Route[];
 }
 
 export interface RoutesResponseInit {
@@ -6592,6 +6863,6 @@ export function readAuthStatusResponse(
 
 export const PEER_PROTO: ProtoFile = {
   descriptor:
-    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoYbWF0cml4a3YvdjEvYmFja3VwLnByb3RvGhptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3JlYWRzLnByb3RvGhdtYXRyaXhrdi92MS9zaGFyZC5wcm90byLqDAoLUGVlclJlcXVlc3QSMQoFc2hhcmQYASABKAsyGS5tYXRyaXhrdi52MS5TaGFyZFJlcXVlc3RIAFIFc2hhcmQSSgoOcmVnaXN0ZXJfc3RvcmUYAiABKAsyIS5tYXRyaXhrdi52MS5SZWdpc3RlclN0b3JlUmVxdWVzdEgAUg1yZWdpc3RlclN0b3JlEk0KD3N0b3JlX2hlYXJ0YmVhdBgDIAEoCzIiLm1hdHJpeGt2LnYxLlN0b3JlSGVhcnRiZWF0UmVxdWVzdEgAUg5zdG9yZUhlYXJ0YmVhdBJECgxhbGxvY2F0ZV9pZHMYBCABKAsyHy5tYXRyaXhrdi52MS5BbGxvY2F0ZUlkc1JlcXVlc3RIAFILYWxsb2NhdGVJZHMSNAoGcm91dGVzGAUgASgLMhoubWF0cml4a3YudjEuUm91dGVzUmVxdWVzdEgAUgZyb3V0ZXMSNAoGc3RvcmVzGAYgASgLMhoubWF0cml4a3YudjEuU3RvcmVzUmVxdWVzdEgAUgZzdG9yZXMSNwoHY2x1c3RlchgHIAEoCzIbLm1hdHJpeGt2LnYxLkNsdXN0ZXJSZXF1ZXN0SABSB2NsdXN0ZXISMQoFZHJhaW4YCCABKAsyGS5tYXRyaXhrdi52MS5EcmFpblJlcXVlc3RIAFIFZHJhaW4SRAoMcHJvYmVfbWVtYmVyGAkgASgLMh8ubWF0cml4a3YudjEuUHJvYmVNZW1iZXJSZXF1ZXN0SABSC3Byb2JlTWVtYmVyEk0KD3RyYW5zZmVyX2xlYWRlchgKIAEoCzIiLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVyUmVxdWVzdEgAUg50cmFuc2ZlckxlYWRlchJHCg1wcm9iZV9yZXBsaWNhGAsgASgLMiAubWF0cml4a3YudjEuUHJvYmVSZXBsaWNhUmVxdWVzdEgAUgxwcm9iZVJlcGxpY2ESRAoMcmVwbGljYV9oYXNoGAwgASgLMh8ubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXF1ZXN0SABSC3JlcGxpY2FIYXNoEjQKBnNhZmV0eRgNIAEoCzIaLm1hdHJpeGt2LnYxLlNhZmV0eVJlcXVlc3RIAFIGc2FmZXR5EkcKDWNoYW5nZV9tZW1iZXIYDiABKAsyIC5tYXRyaXhrdi52MS5DaGFuZ2VNZW1iZXJSZXF1ZXN0SABSDGNoYW5nZU1lbWJlchI0CgZldmVudHMYECABKAsyGi5tYXRyaXhrdi52MS5FdmVudHNSZXF1ZXN0SABSBmV2ZW50cxIxCgVzdGF0cxgRIAEoCzIZLm1hdHJpeGt2LnYxLlN0YXRzUmVxdWVzdEgAUgVzdGF0cxJBCgtyZWFkX3BvbGljeRgSIAEoCzIeLm1hdHJpeGt2LnYxLlJlYWRQb2xpY3lSZXF1ZXN0SABSCnJlYWRQb2xpY3kSXQoVcHJlcGFyZV9wb2xpY3lfY2hhbmdlGBMgASgLMicubWF0cml4a3YudjEuUHJlcGFyZVBvbGljeUNoYW5nZVJlcXVlc3RIAFITcHJlcGFyZVBvbGljeUNoYW5nZRJHCg1jaGFuZ2VfcG9saWN5GBQgASgLMiAubWF0cml4a3YudjEuQ2hhbmdlUG9saWN5UmVxdWVzdEgAUgxjaGFuZ2VQb2xpY3kSQQoLYXV0aF9zdGF0dXMYFSABKAsyHi5tYXRyaXhrdi52MS5BdXRoU3RhdHVzUmVxdWVzdEgAUgphdXRoU3RhdHVzEkcKDWNvbmZpcm1fdGVybXMYFiABKAsyIC5tYXRyaXhrdi52MS5Db25maXJtVGVybXNSZXF1ZXN0SABSDGNvbmZpcm1UZXJtcxIrCgNwaW4YFyABKAsyFy5tYXRyaXhrdi52MS5QaW5SZXF1ZXN0SABSA3BpbhI+CgpyZWFkX2luZGV4GBggASgLMh0ubWF0cml4a3YudjEuUmVhZEluZGV4UmVxdWVzdEgAUglyZWFkSW5kZXgSPgoKZXRjZF9wb3J0cxgdIAEoCzIdLm1hdHJpeGt2LnYxLkV0Y2RQb3J0c1JlcXVlc3RIAFIJZXRjZFBvcnRzEjQKBmJhY2t1cBgeIAEoCzIaLm1hdHJpeGt2LnYxLkJhY2t1cFJlcXVlc3RIAFIGYmFja3VwQgkKB3JlcXVlc3Qisg0KDFBlZXJSZXNwb25zZRIyCgVzaGFyZBgBIAEoCzIaLm1hdHJpeGt2LnYxLlNoYXJkUmVzcG9uc2VIAFIFc2hhcmQSSwoOcmVnaXN0ZXJfc3RvcmUYAiABKAsyIi5tYXRyaXhrdi52MS5SZWdpc3RlclN0b3JlUmVzcG9uc2VIAFINcmVnaXN0ZXJTdG9yZRJOCg9zdG9yZV9oZWFydGJlYXQYAyABKAsyIy5tYXRyaXhrdi52MS5TdG9yZUhlYXJ0YmVhdFJlc3BvbnNlSABSDnN0b3JlSGVhcnRiZWF0EkUKDGFsbG9jYXRlX2lkcxgEIAEoCzIgLm1hdHJpeGt2LnYxLkFsbG9jYXRlSWRzUmVzcG9uc2VIAFILYWxsb2NhdGVJZHMSNQoGcm91dGVzGAUgASgLMhsubWF0cml4a3YudjEuUm91dGVzUmVzcG9uc2VIAFIGcm91dGVzEjUKBnN0b3JlcxgGIAEoCzIbLm1hdHJpeGt2LnYxLlN0b3Jlc1Jlc3BvbnNlSABSBnN0b3JlcxI4CgdjbHVzdGVyGAcgASgLMhwubWF0cml4a3YudjEuQ2x1c3RlclJlc3BvbnNlSABSB2NsdXN0ZXISMgoFZHJhaW4YCCABKAsyGi5tYXRyaXhrdi52MS5EcmFpblJlc3BvbnNlSABSBWRyYWluEkUKDHByb2JlX21lbWJlchgJIAEoCzIgLm1hdHJpeGt2LnYxLlByb2JlTWVtYmVyUmVzcG9uc2VIAFILcHJvYmVNZW1iZXISTgoPdHJhbnNmZXJfbGVhZGVyGAogASgLMiMubWF0cml4a3YudjEuVHJhbnNmZXJMZWFkZXJSZXNwb25zZUgAUg50cmFuc2ZlckxlYWRlchJICg1wcm9iZV9yZXBsaWNhGAsgASgLMiEubWF0cml4a3YudjEuUHJvYmVSZXBsaWNhUmVzcG9uc2VIAFIMcHJvYmVSZXBsaWNhEkUKDHJlcGxpY2FfaGFzaBgMIAEoCzIgLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2VIAFILcmVwbGljYUhhc2gSNQoGc2FmZXR5GA0gASgLMhsubWF0cml4a3YudjEuU2FmZXR5UmVzcG9uc2VIAFIGc2FmZXR5EkgKDWNoYW5nZV9tZW1iZXIYDiABKAsyIS5tYXRyaXhrdi52MS5DaGFuZ2VNZW1iZXJSZXNwb25zZUgAUgxjaGFuZ2VNZW1iZXISKgoFZXJyb3IYDyABKAsyEi5tYXRyaXhrdi52MS5FcnJvckgAUgVlcnJvchI1CgZldmVudHMYECABKAsyGy5tYXRyaXhrdi52MS5FdmVudHNSZXNwb25zZUgAUgZldmVudHMSMgoFc3RhdHMYESABKAsyGi5tYXRyaXhrdi52MS5TdGF0c1Jlc3BvbnNlSABSBXN0YXRzEkIKC3JlYWRfcG9saWN5GBIgASgLMh8ubWF0cml4a3YudjEuUmVhZFBvbGljeVJlc3BvbnNlSABSCnJlYWRQb2xpY3kSXgoVcHJlcGFyZV9wb2xpY3lfY2hhbmdlGBMgASgLMigubWF0cml4a3YudjEuUHJlcGFyZVBvbGljeUNoYW5nZVJlc3BvbnNlSABSE3ByZXBhcmVQb2xpY3lDaGFuZ2USSAoNY2hhbmdlX3BvbGljeRgUIAEoCzIhLm1hdHJpeGt2LnYxLkNoYW5nZVBvbGljeVJlc3BvbnNlSABSDGNoYW5nZVBvbGljeRJCCgthdXRoX3N0YXR1cxgVIAEoCzIfLm1hdHJpeGt2LnYxLkF1dGhTdGF0dXNSZXNwb25zZUgAUgphdXRoU3RhdHVzEkgKDWNvbmZpcm1fdGVybXMYFiABKAsyIS5tYXRyaXhrdi52MS5Db25maXJtVGVybXNSZXNwb25zZUgAUgxjb25maXJtVGVybXMSLQoDcGluGBcgASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlSABSA3BpbhI/CgpyZWFkX2luZGV4GBggASgLMh4ubWF0cml4a3YudjEuUmVhZEluZGV4UmVzcG9uc2VIAFIJcmVhZEluZGV4Ej8KCmV0Y2RfcG9ydHMYHSABKAsyHi5tYXRyaXhrdi52MS5FdGNkUG9ydHNSZXNwb25zZUgAUglldGNkUG9ydHMSNQoGYmFja3VwGB4gASgLMhsubWF0cml4a3YudjEuQmFja3VwUmVzcG9uc2VIAFIGYmFja3VwQgoKCHJlc3BvbnNlImkKE0NvbmZpcm1UZXJtc1JlcXVlc3QSGwoJc2hhcmRfaWRzGAEgAygEUghzaGFyZElkcxIfCgtyZXBsaWNhX2lkcxgCIAMoBFIKcmVwbGljYUlkcxIUCgV0ZXJtcxgDIAMoBFIFdGVybXMiNAoUQ29uZmlybVRlcm1zUmVzcG9uc2USHAoJY29uZmlybWVkGAEgAygIUgljb25maXJtZWQipQEKEFJlYWRJbmRleFJlcXVlc3QSGwoJc2hhcmRfaWRzGAEgAygEUghzaGFyZElkcxIfCgtyZXBsaWNhX2lkcxgCIAMoBFIKcmVwbGljYUlkcxIUCgV0ZXJtcxgDIAMoBFIFdGVybXMSFAoFcmVhZHMYBCADKARSBXJlYWRzEicKD2ZvbGxvd3NfY29tbWl0cxgFIAMoCFIOZm9sbG93c0NvbW1pdHMiLQoRUmVhZEluZGV4UmVzcG9uc2USGAoHaW5kZXhlcxgBIAMoBFIHaW5kZXhlcyKBCgoMU2hhcmRSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KCmdlbmVyYXRpb24YAiABKARSCmdlbmVyYXRpb24SKwoDZ2V0GAMgASgLMhcubWF0cml4a3YudjEuR2V0UmVxdWVzdEgAUgNnZXQSKwoDcHV0GAQgASgLMhcubWF0cml4a3YudjEuUHV0UmVxdWVzdEgAUgNwdXQSNAoGZGVsZXRlGAUgASgLMhoubWF0cml4a3YudjEuRGVsZXRlUmVxdWVzdEgAUgZkZWxldGUSLgoEc2NhbhgGIAEoCzIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0SABSBHNjYW4SMQoFYmF0Y2gYCCABKAsyGS5tYXRyaXhrdi52MS5CYXRjaFJlcXVlc3RIAFIFYmF0Y2gSMQoFY291bnQYCSABKAsyGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3RIAFIFY291bnQSMQoFc3BsaXQYCiABKAsyGS5tYXRyaXhrdi52MS5TcGxpdFJlcXVlc3RIAFIFc3BsaXQSNwoHcmVzdG9yZRgLIAEoCzIbLm1hdHJpeGt2LnYxLlJlc3RvcmVSZXF1ZXN0SABSB3Jlc3RvcmUSOgoIdHJhbnNhY3QYDSABKAsyHC5tYXRyaXhrdi52MS5UcmFuc2FjdFJlcXVlc3RIAFIIdHJhbnNhY3QSNwoHaGlzdG9yeRgOIAEoCzIbLm1hdHJpeGt2LnYxLkhpc3RvcnlSZXF1ZXN0SABSB2hpc3RvcnkSLgoEbGlzdBgPIAEoCzIYLm1hdHJpeGt2LnYxLlNjYW5SZXF1ZXN0SABSBGxpc3QSPgoMZGVsZXRlX3JhbmdlGBAgASgLMhkubWF0cml4a3YudjEuQ291bnRSZXF1ZXN0SABSC2RlbGV0ZVJhbmdlEjoKCGtleXNwYWNlGBEgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VSZXF1ZXN0SABSCGtleXNwYWNlEkMKDWtleXNwYWNlX3JlYWQYEiABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZVJlcXVlc3RIAFIMa2V5c3BhY2VSZWFkEkEKC3JlYWRfbGVhc2VzGBMgASgLMh4ubWF0cml4a3YudjEuUmVhZExlYXNlc1JlcXVlc3RIAFIKcmVhZExlYXNlcxI3Cgdjb2xsZWN0GBQgASgLMhsubWF0cml4a3YudjEuQ29sbGVjdFJlcXVlc3RIAFIHY29sbGVjdBJECgxjb25maXJtX21hcmsYFSABKAsyHy5tYXRyaXhrdi52MS5Db25maXJtTWFya1JlcXVlc3RIAFILY29uZmlybU1hcmsSRwoNcmVsZWFzZV9ob2xkcxgWIAEoCzIgLm1hdHJpeGt2LnYxLlJlbGVhc2VIb2xkc1JlcXVlc3RIAFIMcmVsZWFzZUhvbGRzEi4KB3Nlc3Npb24YByABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uEiAKCWJhY2t1cF9pZBgMIAEoCUgBUghiYWNrdXBJZIgBARItCgNhZ2UYFyABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2FjdGlvbkFnZVIDYWdlEhcKB2NhbGxfaWQYGCABKARSBmNhbGxJZEILCglvcGVyYXRpb25CDAoKX2JhY2t1cF9pZCI/Cg5UcmFuc2FjdGlvbkFnZRIdCgpzdGFydGVkX2F0GAEgASgEUglzdGFydGVkQXQSDgoCaWQYAiABKAxSAmlkIuIHCg1TaGFyZFJlc3BvbnNlEiwKA2dldBgBIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYAiABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAMgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBCABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgFIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYBiABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjIKBXNwbGl0GAcgASgLMhoubWF0cml4a3YudjEuU3BsaXRSZXNwb25zZUgAUgVzcGxpdBI4CgdyZXN0b3JlGAggASgLMhwubWF0cml4a3YudjEuUmVzdG9yZVJlc3BvbnNlSABSB3Jlc3RvcmUSOwoIdHJhbnNhY3QYCSABKAsyHS5tYXRyaXhrdi52MS5UcmFuc2FjdFJlc3BvbnNlSABSCHRyYW5zYWN0Ej0KDHNjYW5fdG9fbG9jaxgKIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgpzY2FuVG9Mb2NrEjgKB2hpc3RvcnkYCyABKAsyHC5tYXRyaXhrdi52MS5IaXN0b3J5UmVzcG9uc2VIAFIHaGlzdG9yeRIvCgRsaXN0GAwgASgLMhkubWF0cml4a3YudjEuTGlzdFJlc3BvbnNlSABSBGxpc3QSPwoMZGVsZXRlX3JhbmdlGA0gASgLMhoubWF0cml4a3YudjEuQ291bnRSZXNwb25zZUgAUgtkZWxldGVSYW5nZRI7CghrZXlzcGFjZRgOIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUmVzcG9uc2VIAFIIa2V5c3BhY2USQgoLcmVhZF9sZWFzZXMYDyABKAsyHy5tYXRyaXhrdi52MS5SZWFkTGVhc2VzUmVzcG9uc2VIAFIKcmVhZExlYXNlcxI4Cgdjb2xsZWN0GBAgASgLMhwubWF0cml4a3YudjEuQ29sbGVjdFJlc3BvbnNlSABSB2NvbGxlY3QSIwoMY29uZmlybV9tYXJrGBEgASgISABSC2NvbmZpcm1NYXJrEiUKDXJlbGVhc2VfaG9sZHMYEiABKAhIAFIMcmVsZWFzZUhvbGRzQggKBnJlc3VsdCI9Cg1MZWFzZVBvc2l0aW9uEhIKBG5hbWUYASABKAxSBG5hbWUSGAoHdmVyc2lvbhgCIAEoBFIHdmVyc2lvbiKQAQoRUmVhZExlYXNlc1JlcXVlc3QSLgoEZnJvbRgBIAEoCzIaLm1hdHJpeGt2LnYxLkxlYXNlUG9zaXRpb25SBGZyb20SEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0EiMKDXdpdGhfYmluZGluZ3MYBCABKAhSDHdpdGhCaW5kaW5ncyI6CgxMZWFzZUJpbmRpbmcSEAoDa2V5GAEgASgMUgNrZXkSGAoHdmVyc2lvbhgCIAEoBFIHdmVyc2lvbiKqAQoLU3RvcmVkTGVhc2USKgoCaWQYASABKAsyGi5tYXRyaXhrdi52MS5MZWFzZVBvc2l0aW9uUgJpZBIVCgZ0dGxfbXMYAiABKARSBXR0bE1zEiEKDHJlbWFpbmluZ19tcxgDIAEoBFILcmVtYWluaW5nTXMSNQoIYmluZGluZ3MYBCADKAsyGS5tYXRyaXhrdi52MS5MZWFzZUJpbmRpbmdSCGJpbmRpbmdzInYKElJlYWRMZWFzZXNSZXNwb25zZRIwCgZsZWFzZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZWRMZWFzZVIGbGVhc2VzEi4KBG5leHQYAiABKAsyGi5tYXRyaXhrdi52MS5MZWFzZVBvc2l0aW9uUgRuZXh0Ir4CCg5IaXN0b3J5UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIUCgVzdGFydBgCIAEoDFIFc3RhcnQSEAoDZW5kGAMgASgMUgNlbmQSGQoFYWZ0ZXIYBCABKARIAFIFYWZ0ZXKIAQESGAoFdXBfdG8YBSABKARIAVIEdXBUb4gBARIXCgd3YWl0X21zGAYgASgNUgZ3YWl0TXMSGwoJYnl0ZXNfbWF4GAcgASgNUghieXRlc01heBIbCglpc19zdHJpY3QYCCABKAhSCGlzU3RyaWN0EiAKCXNoYXJkX2VuZBgJIAEoDEgCUghzaGFyZEVuZIgBARImCg9tYXlfb21pdF92YWx1ZXMYCiABKAhSDW1heU9taXRWYWx1ZXNCCAoGX2FmdGVyQggKBl91cF90b0IMCgpfc2hhcmRfZW5kIqECCg9IaXN0b3J5UmVzcG9uc2USFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEjQKB3JlY29yZHMYAyADKAsyGi5tYXRyaXhrdi52MS5IaXN0b3J5UmVjb3JkUgdyZWNvcmRzEhoKCHBvc2l0aW9uGAQgASgEUghwb3NpdGlvbhIiCgpvcmlnaW5fZW5kGAUgASgMSABSCW9yaWdpbkVuZIgBARIbCglpc19sYXRlc3QYBiABKAhSCGlzTGF0ZXN0EiEKDHR1cm5vdmVyX3BwbRgHIAEoDVILdHVybm92ZXJQcG0SIQoMb21pdHNfdmFsdWVzGAggASgIUgtvbWl0c1ZhbHVlc0INCgtfb3JpZ2luX2VuZCJcCg1IaXN0b3J5UmVjb3JkEhoKCHBvc2l0aW9uGAEgASgEUghwb3NpdGlvbhIvCgZldmVudHMYAiADKAsyFy5tYXRyaXhrdi52MS5XYXRjaEV2ZW50UgZldmVudHMiWQoMTGlzdFJlc3BvbnNlEi0KBHBhZ2UYASABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VSBHBhZ2USGgoIcG9zaXRpb24YAiABKARSCHBvc2l0aW9uIp8BCg9UcmFuc2FjdFJlcXVlc3QSGAoHY29tbWFuZBgBIAEoDFIHY29tbWFuZBISCgR0aW1lGAIgASgEUgR0aW1lEisKEXdyaXRhYmxlX3ByZWZpeGVzGAMgAygMUhB3cml0YWJsZVByZWZpeGVzEiIKCnN0YXJ0ZWRfYXQYBCABKARIAFIJc3RhcnRlZEF0iAEBQg0KC19zdGFydGVkX2F0Ij4KEFRyYW5zYWN0UmVzcG9uc2USFgoGcmVzdWx0GAEgASgMUgZyZXN1bHQSEgoEdGltZRgCIAEoBFIEdGltZSLJAQoOUmVzdG9yZVJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFgoGYWN0aW9uGAIgASgJUgZhY3Rpb24SGwoJYmFja3VwX2lkGAMgASgJUghiYWNrdXBJZBIjCg12ZXJzaW9uX2Zsb29yGAQgASgEUgx2ZXJzaW9uRmxvb3ISEgoEa2V5cxgFIAMoDFIEa2V5cxIYCgdlbnRyaWVzGAYgASgMUgdlbnRyaWVzEhUKA2VuZBgHIAEoDEgAUgNlbmSIAQFCBgoEX2VuZCJ5Cg9SZXN0b3JlUmVzcG9uc2USFAoFcGhhc2UYASABKAlSBXBoYXNlEhsKCWJhY2t1cF9pZBgCIAEoCVIIYmFja3VwSWQSEAoDZW5kGAMgASgMUgNlbmQSIQoMbGFzdF92ZXJzaW9uGAQgASgEUgtsYXN0VmVyc2lvbiIgCgxTcGxpdFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkiTgoNU3BsaXRSZXNwb25zZRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIiCg1sZWZ0X3NoYXJkX2lkGAIgASgEUgtsZWZ0U2hhcmRJZCK1AgoPU3RvcmVEZXNjcmlwdG9yEg4KAmlkGAEgASgEUgJpZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSIQoMaHR0cF9hZGRyZXNzGAQgASgJUgtodHRwQWRkcmVzcxIYCgd2ZXJzaW9uGAUgASgJUgd2ZXJzaW9uEkAKBmxhYmVscxgGIAMoCzIoLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvci5MYWJlbHNFbnRyeVIGbGFiZWxzEioKEWlzX3Byb3BoZXRfbWVtYmVyGAcgASgIUg9pc1Byb3BoZXRNZW1iZXIaOQoLTGFiZWxzRW50cnkSEAoDa2V5GAEgASgJUgNrZXkSFAoFdmFsdWUYAiABKAlSBXZhbHVlOgI4ASK1AQoUUmVnaXN0ZXJTdG9yZVJlcXVlc3QSMgoFc3RvcmUYASABKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBXN0b3JlEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBCADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMibQoVUmVnaXN0ZXJTdG9yZVJlc3BvbnNlEhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEjkKDmluaXRpYWxfc2hhcmRzGAIgAygLMhIubWF0cml4a3YudjEuU2hhcmRSDWluaXRpYWxTaGFyZHMicAoNUmVwbGljYUhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSIQoMZG93bl9zZWNvbmRzGAIgASgNUgtkb3duU2Vjb25kcxIdCgppc19wZW5kaW5nGAMgASgIUglpc1BlbmRpbmcigQIKC1NoYXJkUmVwb3J0EigKBXNoYXJkGAEgASgLMhIubWF0cml4a3YudjEuU2hhcmRSBXNoYXJkEhIKBHRlcm0YAiABKARSBHRlcm0SKgoRbGVhZGVyX3JlcGxpY2FfaWQYAyABKARSD2xlYWRlclJlcGxpY2FJZBIyCgZoZWFsdGgYBCADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhSGVhbHRoUgZoZWFsdGgSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEhIKBGtleXMYBiABKARSBGtleXMSIQoMbWVtb3J5X2J5dGVzGAcgASgEUgttZW1vcnlCeXRlcyJKCg5EYW1hZ2VkUmVwbGljYRIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQi1gYKFVN0b3JlSGVhcnRiZWF0UmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZBIgCgtpbmNhcm5hdGlvbhgCIAEoBFILaW5jYXJuYXRpb24SFAoFbm9uY2UYAyABKAxSBW5vbmNlEiUKDmNhcGFjaXR5X2J5dGVzGAQgASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYBSABKARSCWZyZWVCeXRlcxIdCgpzaXplX2J5dGVzGAYgASgEUglzaXplQnl0ZXMSFgoGc2hhcmRzGAcgASgNUgZzaGFyZHMSGAoHbGVhZGVycxgIIAEoDVIHbGVhZGVycxIrChFzbmFwc2hvdHNfc2VuZGluZxgJIAEoDVIQc25hcHNob3RzU2VuZGluZxIvChNzbmFwc2hvdHNfcmVjZWl2aW5nGAogASgNUhJzbmFwc2hvdHNSZWNlaXZpbmcSMgoHcmVwb3J0cxgLIAMoCzIYLm1hdHJpeGt2LnYxLlNoYXJkUmVwb3J0UgdyZXBvcnRzEh8KC2lzX2NvbXBsZXRlGAwgASgIUgppc0NvbXBsZXRlEjUKCmRpc2tfbGV2ZWwYDSABKA4yFi5tYXRyaXhrdi52MS5EaXNrTGV2ZWxSCWRpc2tMZXZlbBJGChBkYW1hZ2VkX3JlcGxpY2FzGA4gAygLMhsubWF0cml4a3YudjEuRGFtYWdlZFJlcGxpY2FSD2RhbWFnZWRSZXBsaWNhcxIrChFzdXBwb3J0ZWRfdmVyc2lvbhgPIAEoDVIQc3VwcG9ydGVkVmVyc2lvbhIhCgxwcm9waGV0X3Rlcm0YECABKARSC3Byb3BoZXRUZXJtEicKD3N0b3Jlc19yZXZpc2lvbhgRIAEoBFIOc3RvcmVzUmV2aXNpb24SLQoFbG9hZHMYEiADKAsyFy5tYXRyaXhrdi52MS5Mb2FkUmVwb3J0UgVsb2FkcxIgCgxoYXNfaWRsZV9jcHUYEyABKAhSCmhhc0lkbGVDcHUSIQoMbWVtb3J5X2J5dGVzGBQgASgEUgttZW1vcnlCeXRlcxI0ChZtZW1vcnlfYWxsb3dhbmNlX2J5dGVzGBUgASgEUhRtZW1vcnlBbGxvd2FuY2VCeXRlcyK+AQoKTG9hZFJlcG9ydBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIUCgVyZWFkcxgCIAEoDVIFcmVhZHMSFgoGd3JpdGVzGAMgASgNUgZ3cml0ZXMSJwoPaXNfdW5zcGxpdHRhYmxlGAQgASgIUg5pc1Vuc3BsaXR0YWJsZRIlCg5zcGxpdF9vYnN0YWNsZRgFIAEoCVINc3BsaXRPYnN0YWNsZRIXCgdob3Rfa2V5GAYgASgMUgZob3RLZXkiRgoKQWRkTGVhcm5lchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSGQoIc3RvcmVfaWQYAiABKARSB3N0b3JlSWQiKAoHUHJvbW90ZRIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiJwoGUmVtb3ZlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIvCg5UcmFuc2ZlckxlYWRlchIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQiGwoFU3BsaXQSEgoEa2V5cxgBIAMoDFIEa2V5cyLpAgoJU2hhcmRTdGVwEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEigKBWVwb2NoGAIgASgLMhIubWF0cml4a3YudjEuRXBvY2hSBWVwb2NoEjoKC2FkZF9sZWFybmVyGAMgASgLMhcubWF0cml4a3YudjEuQWRkTGVhcm5lckgAUgphZGRMZWFybmVyEjAKB3Byb21vdGUYBCABKAsyFC5tYXRyaXhrdi52MS5Qcm9tb3RlSABSB3Byb21vdGUSLQoGcmVtb3ZlGAUgASgLMhMubWF0cml4a3YudjEuUmVtb3ZlSABSBnJlbW92ZRJGCg90cmFuc2Zlcl9sZWFkZXIYBiABKAsyGy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlckgAUg50cmFuc2ZlckxlYWRlchIqCgVzcGxpdBgHIAEoCzISLm1hdHJpeGt2LnYxLlNwbGl0SABSBXNwbGl0QgYKBHN0ZXAitgMKFlN0b3JlSGVhcnRiZWF0UmVzcG9uc2USIQoMcHJvcGhldF90ZXJtGAEgASgEUgtwcm9waGV0VGVybRIsCgVzdGVwcxgCIAMoCzIWLm1hdHJpeGt2LnYxLlNoYXJkU3RlcFIFc3RlcHMSOQoOaW5pdGlhbF9zaGFyZHMYAyADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcxI0CgZzdG9yZXMYBCADKAsyHC5tYXRyaXhrdi52MS5TdG9yZURlc2NyaXB0b3JSBnN0b3JlcxIkCg5mdWxsX3N0b3JlX2lkcxgFIAMoBFIMZnVsbFN0b3JlSWRzEh8KC2lzX2RyYWluaW5nGAYgASgIUgppc0RyYWluaW5nEiIKDGluY2FybmF0aW9ucxgHIAMoBFIMaW5jYXJuYXRpb25zEicKD3N0b3Jlc19yZXZpc2lvbhgIIAEoBFIOc3RvcmVzUmV2aXNpb24SHwoLc3BsaXRfcGFydHMYCSABKA1SCnNwbGl0UGFydHMSJQoOc3BsaXRfb2JzdGFjbGUYCiABKAlSDXNwbGl0T2JzdGFjbGUiTQoSQWxsb2NhdGVJZHNSZXF1ZXN0EhQKBWNvdW50GAEgASgNUgVjb3VudBIhCgxzcGxpdF9yZWFzb24YAiABKAlSC3NwbGl0UmVhc29uIisKE0FsbG9jYXRlSWRzUmVzcG9uc2USFAoFZmlyc3QYASABKARSBWZpcnN0Ik0KDVJvdXRlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCLcAQoFUm91dGUSKAoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZFIFc2hhcmQSMAoGbGVhZGVyGAIgASgLMhMubWF0cml4a3YudjEuTGVhZGVySABSBmxlYWRlcogBARIdCgpzaXplX2J5dGVzGAMgASgEUglzaXplQnl0ZXMSEgoEa2V5cxgEIAEoBFIEa2V5cxIwCgRsb2FkGAUgASgLMhcubWF0cml4a3YudjEuTG9hZFJlcG9ydEgBUgRsb2FkiAEBQgkKB19sZWFkZXJCBwoFX2xvYWQiPAoOUm91dGVzUmVzcG9uc2USKgoGcm91dGVzGAEgAygLMhIubWF0cml4a3YudjEuUm91dGVSBnJvdXRlcyIPCg1TdG9yZXNSZXF1ZXN0Ir0DCgtTdG9yZVN0YXR1cxIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSFAoFc3RhdGUYAiABKAlSBXN0YXRlEhYKBnNoYXJkcxgDIAEoDVIGc2hhcmRzEhgKB2xlYWRlcnMYBCABKA1SB2xlYWRlcnMSHQoKc2l6ZV9ieXRlcxgFIAEoBFIJc2l6ZUJ5dGVzEioKEWxhc3RfaGVhcnRiZWF0X21zGAYgASgEUg9sYXN0SGVhcnRiZWF0TXMSHQoKYmxvY2tlZF9ieRgHIAEoCVIJYmxvY2tlZEJ5EiUKDmNhcGFjaXR5X2J5dGVzGAggASgEUg1jYXBhY2l0eUJ5dGVzEh0KCmZyZWVfYnl0ZXMYCSABKARSCWZyZWVCeXRlcxI1CgpkaXNrX2xldmVsGAogASgOMhYubWF0cml4a3YudjEuRGlza0xldmVsUglkaXNrTGV2ZWwSKQoQZGFtYWdlZF9yZXBsaWNhcxgLIAEoDVIPZGFtYWdlZFJlcGxpY2FzEiAKC2luY2FybmF0aW9uGAwgASgEUgtpbmNhcm5hdGlvbiJjCg5TdG9yZXNSZXNwb25zZRIwCgZzdG9yZXMYASADKAsyGC5tYXRyaXhrdi52MS5TdG9yZVN0YXR1c1IGc3RvcmVzEh8KC2luc3RhbmNlX2lkGAIgASgJUgppbnN0YW5jZUlkIhAKDkNsdXN0ZXJSZXF1ZXN0IoMBCg1SZXBsaWNhRGFtYWdlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgDIAEoBFIHc3RvcmVJZBIdCgpibG9ja2VkX2J5GAQgASgJUglibG9ja2VkQnkigwEKDE1lbWJlckhlYWx0aBIdCgpyZXBsaWNhX2lkGAEgASgEUglyZXBsaWNhSWQSEwoFaXNfdXAYAiABKAhSBGlzVXASIAoMaXNfY2F1Z2h0X3VwGAMgASgIUgppc0NhdWdodFVwEh0KCmlzX2xlYXJuZXIYBCABKAhSCWlzTGVhcm5lciKKAQoGTWVtYmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBISCgRuYW1lGAIgASgJUgRuYW1lEhgKB2FkZHJlc3MYAyABKAlSB2FkZHJlc3MSFAoFbm9uY2UYBCABKAxSBW5vbmNlEh0KCmlzX2xlYXZpbmcYBSABKAhSCWlzTGVhdmluZyKPAQoKTWVtYmVyc2hpcBIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SLQoHbWVtYmVycxgCIAMoCzITLm1hdHJpeGt2LnYxLk1lbWJlclIHbWVtYmVycxI2Cghmb3VuZGVycxgDIAMoCzIaLm1hdHJpeGt2LnYxLk1lbWJlckFkZHJlc3NSCGZvdW5kZXJzIj0KDU1lbWJlckFkZHJlc3MSEgoEbmFtZRgBIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAIgASgJUgdhZGRyZXNzIpcBChNDaGFuZ2VNZW1iZXJSZXF1ZXN0EhYKBmFjdGlvbhgBIAEoCVIGYWN0aW9uEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIdCgpyZXBsaWNhX2lkGAQgASgEUglyZXBsaWNhSWQSGwoJaXNfZm9yY2VkGAUgASgIUghpc0ZvcmNlZCIWChRDaGFuZ2VNZW1iZXJSZXNwb25zZSLkBgoPQ2x1c3RlclJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBIiCgxib290c3RyYXBwZWQYAiABKAhSDGJvb3RzdHJhcHBlZBIhCgxtYXhfcmVwbGljYXMYAyABKA1SC21heFJlcGxpY2FzEjkKGXByb3BoZXRfbGVhZGVyX3JlcGxpY2FfaWQYBCABKARSFnByb3BoZXRMZWFkZXJSZXBsaWNhSWQSIQoMcHJvcGhldF90ZXJtGAUgASgEUgtwcm9waGV0VGVybRIWCgZzdG9yZXMYBiABKA1SBnN0b3JlcxIbCglzdG9yZXNfdXAYByABKA1SCHN0b3Jlc1VwEhYKBnNoYXJkcxgIIAEoDVIGc2hhcmRzEjYKF3NoYXJkc191bmRlcl9yZXBsaWNhdGVkGAkgASgNUhVzaGFyZHNVbmRlclJlcGxpY2F0ZWQSMgoVc2hhcmRzX3dpdGhvdXRfbGVhZGVyGAogASgNUhNzaGFyZHNXaXRob3V0TGVhZGVyEkUKEGRhbWFnZWRfcmVwbGljYXMYCyADKAsyGi5tYXRyaXhrdi52MS5SZXBsaWNhRGFtYWdlUg9kYW1hZ2VkUmVwbGljYXMSOwoadW5kZXJfcmVwbGljYXRlZF9zaGFyZF9pZHMYDCADKARSF3VuZGVyUmVwbGljYXRlZFNoYXJkSWRzEkIKD3Byb3BoZXRfbWVtYmVycxgNIAMoCzIZLm1hdHJpeGt2LnYxLk1lbWJlckhlYWx0aFIOcHJvcGhldE1lbWJlcnMSPAoKbWVtYmVyc2hpcBgOIAEoCzIXLm1hdHJpeGt2LnYxLk1lbWJlcnNoaXBIAFIKbWVtYmVyc2hpcIgBARInCg9jbHVzdGVyX3ZlcnNpb24YDyABKA1SDmNsdXN0ZXJWZXJzaW9uEjsKGmNsdXN0ZXJfdmVyc2lvbl9ibG9ja2VkX2J5GBAgASgJUhdjbHVzdGVyVmVyc2lvbkJsb2NrZWRCeRIvCgh3YXJuaW5ncxgRIAMoCzITLm1hdHJpeGt2LnYxLlJlbWFya1IId2FybmluZ3MSKAoQaXNfcmVwYWlyX3BhdXNlZBgSIAEoCFIOaXNSZXBhaXJQYXVzZWRCDQoLX21lbWJlcnNoaXAiKgoNU2FmZXR5UmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZCIcCgZSZW1hcmsSEgoEdGV4dBgBIAEoCVIEdGV4dCLdAQoOU2FmZXR5UmVzcG9uc2USHwoLY2FuX3Jlc3RhcnQYASABKAhSCmNhblJlc3RhcnQSHQoKY2FuX2ZvcmdldBgCIAEoCFIJY2FuRm9yZ2V0Ei8KCGJsb2NrZXJzGAMgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUghibG9ja2VycxIvCgh3YXJuaW5ncxgEIAMoCzITLm1hdHJpeGt2LnYxLlJlbWFya1IId2FybmluZ3MSKQoQbWlzc2luZ19yZXBsaWNhcxgFIAEoDVIPbWlzc2luZ1JlcGxpY2FzIkEKDERyYWluUmVxdWVzdBIZCghzdG9yZV9pZBgBIAEoBFIHc3RvcmVJZBIWCgZjYW5jZWwYAiABKAhSBmNhbmNlbCIPCg1EcmFpblJlc3BvbnNlIl0KElByb2JlTWVtYmVyUmVxdWVzdBISCgRuYW1lGAEgASgJUgRuYW1lEhQKBW5vbmNlGAIgASgMUgVub25jZRIdCgpyZXBsaWNhX2lkGAMgASgEUglyZXBsaWNhSWQiOwoTUHJvYmVNZW1iZXJSZXNwb25zZRIkCg5oYXNfdGFrZW5fcGFydBgBIAEoCFIMaGFzVGFrZW5QYXJ0IlIKFVRyYW5zZmVyTGVhZGVyUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIeCgt0b19zdG9yZV9pZBgCIAEoBFIJdG9TdG9yZUlkIhgKFlRyYW5zZmVyTGVhZGVyUmVzcG9uc2UiswIKE1Byb2JlUmVwbGljYVJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEh8KC21lbWJlcl9uYW1lGAMgASgJUgptZW1iZXJOYW1lEiEKDG1lbWJlcl9ub25jZRgEIAEoDFILbWVtYmVyTm9uY2USIAoLaW5jYXJuYXRpb24YBSABKARSC2luY2FybmF0aW9uEjEKFGVhcmxpZXJfaW5jYXJuYXRpb25zGAYgAygEUhNlYXJsaWVySW5jYXJuYXRpb25zEjoKCnRhaWxfc3BsaXQYByABKAsyFi5tYXRyaXhrdi52MS5UYWlsU3BsaXRIAFIJdGFpbFNwbGl0iAEBQg0KC190YWlsX3NwbGl0IlYKCVRhaWxTcGxpdBISCgR0YWlsGAEgASgEUgR0YWlsEhIKBHJlc3QYAiABKARSBHJlc3QSIQoMbGFzdF92ZXJzaW9uGAMgASgEUgtsYXN0VmVyc2lvbiKcBAoUUHJvYmVSZXBsaWNhUmVzcG9uc2USLQoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZEgAUgVzaGFyZIgBARIfCgtoYXNfaGlzdG9yeRgCIAEoCFIKaGFzSGlzdG9yeRIkCg5oYXNfb3RoZXJfZGlzaxgDIAEoCFIMaGFzT3RoZXJEaXNrEiQKDmlzX2xlZnRfYmVoaW5kGAQgASgIUgxpc0xlZnRCZWhpbmQSKwoRc3VwcG9ydGVkX3ZlcnNpb24YBSABKA1SEHN1cHBvcnRlZFZlcnNpb24SJwoPY2x1c3Rlcl92ZXJzaW9uGAYgASgNUg5jbHVzdGVyVmVyc2lvbhItChJkdXJhYmxlX2dlbmVyYXRpb24YByABKARSEWR1cmFibGVHZW5lcmF0aW9uEhcKB2lzX2J1c3kYCCABKAhSBmlzQnVzeRJeCg9jbHVzdGVyX29wdGlvbnMYCSADKAsyNS5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXNwb25zZS5DbHVzdGVyT3B0aW9uc0VudHJ5Ug5jbHVzdGVyT3B0aW9ucxIdCgppc19jcm93ZGVkGAogASgIUglpc0Nyb3dkZWQaQQoTQ2x1c3Rlck9wdGlvbnNFbnRyeRIQCgNrZXkYASABKAlSA2tleRIUCgV2YWx1ZRgCIAEoCVIFdmFsdWU6AjgBQggKBl9zaGFyZCJkChJSZXBsaWNhSGFzaFJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEhQKBWluZGV4GAMgASgEUgVpbmRleCK9AQoTUmVwbGljYUhhc2hSZXNwb25zZRI8CgVzdGF0ZRgBIAEoDjImLm1hdHJpeGt2LnYxLlJlcGxpY2FIYXNoUmVzcG9uc2UuU3RhdGVSBXN0YXRlEhIKBGhhc2gYAiABKAxSBGhhc2giVAoFU3RhdGUSFQoRU1RBVEVfVU5TUEVDSUZJRUQQABIRCg1TVEFURV9VTktOT1dOEAESEQoNU1RBVEVfUEVORElORxACEg4KClNUQVRFX0RPTkUQAyJrCg1FdmVudHNSZXF1ZXN0EhQKBWxpbWl0GAEgASgNUgVsaW1pdBIdCgphZnRlcl90ZXJtGAIgASgEUglhZnRlclRlcm0SJQoOYWZ0ZXJfc2VxdWVuY2UYAyABKARSDWFmdGVyU2VxdWVuY2Ui8gEKDENsdXN0ZXJFdmVudBISCgR0ZXJtGAEgASgEUgR0ZXJtEhoKCHNlcXVlbmNlGAIgASgEUghzZXF1ZW5jZRIXCgd3YWxsX21zGAMgASgEUgZ3YWxsTXMSEgoEdHlwZRgEIAEoCVIEdHlwZRIdCgppc193YXJuaW5nGAUgASgIUglpc1dhcm5pbmcSGAoHbWVzc2FnZRgGIAEoCVIHbWVzc2FnZRIWCgZyZWFzb24YByABKAlSBnJlYXNvbhIZCghzaGFyZF9pZBgIIAEoBFIHc2hhcmRJZBIZCghzdG9yZV9pZBgJIAEoBFIHc3RvcmVJZCJDCg5FdmVudHNSZXNwb25zZRIxCgZldmVudHMYASADKAsyGS5tYXRyaXhrdi52MS5DbHVzdGVyRXZlbnRSBmV2ZW50cyIOCgxTdGF0c1JlcXVlc3QiXQoNUmVxdWVzdFRvdGFscxIaCghyZXF1ZXN0cxgBIAEoBFIIcmVxdWVzdHMSFgoGZXJyb3JzGAIgASgEUgZlcnJvcnMSGAoHbGF0ZW5jeRgDIAMoBFIHbGF0ZW5jeSLTAQoOS2V5c3BhY2VSZXBvcnQSEgoEbmFtZRgBIAEoCVIEbmFtZRIbCgl3aW5kb3dfbXMYAiABKARSCHdpbmRvd01zEhoKCHJlcXVlc3RzGAMgASgEUghyZXF1ZXN0cxIjCg10aHJlYWRfbWljcm9zGAQgASgEUgx0aHJlYWRNaWNyb3MSIQoMbWVtb3J5X2J5dGVzGAUgASgEUgttZW1vcnlCeXRlcxIYCgd3YXRjaGVzGAYgASgEUgd3YXRjaGVzEhIKBGZ1bGwYByADKAlSBGZ1bGwi4QEKDVN0YXRzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIbCgl1cHRpbWVfbXMYAiABKARSCHVwdGltZU1zEjAKBXJlYWRzGAMgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IFcmVhZHMSMgoGd3JpdGVzGAQgASgLMhoubWF0cml4a3YudjEuUmVxdWVzdFRvdGFsc1IGd3JpdGVzEjkKCWtleXNwYWNlcxgFIAMoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlUmVwb3J0UglrZXlzcGFjZXMiTAoKUGVybWlzc2lvbhISCgR0eXBlGAEgASgJUgR0eXBlEhYKBnByZWZpeBgCIAEoDFIGcHJlZml4EhIKBG5hbWUYAyABKAlSBG5hbWUiVQoEUm9sZRISCgRuYW1lGAEgASgJUgRuYW1lEjkKC3Blcm1pc3Npb25zGAIgAygLMhcubWF0cml4a3YudjEuUGVybWlzc2lvblILcGVybWlzc2lvbnMiIAoKUG9saWN5TmFtZRISCgRuYW1lGAEgASgJUgRuYW1lIkkKBFVzZXISEgoEbmFtZRgBIAEoCVIEbmFtZRItCgVyb2xlcxgCIAMoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVSBXJvbGVzIpUBCgtUb2tlblJlY29yZBISCgRoYXNoGAEgASgJUgRoYXNoEhIKBHVzZXIYAiABKAlSBHVzZXISIAoLZGVzY3JpcHRpb24YAyABKAlSC2Rlc2NyaXB0aW9uEh0KCmNyZWF0ZWRfYXQYBCABKARSCWNyZWF0ZWRBdBIdCgpleHBpcmVzX2F0GAUgASgEUglleHBpcmVzQXQikgEKDEFjY2Vzc1BvbGljeRInCgVyb2xlcxgBIAMoCzIRLm1hdHJpeGt2LnYxLlJvbGVSBXJvbGVzEicKBXVzZXJzGAIgAygLMhEubWF0cml4a3YudjEuVXNlclIFdXNlcnMSMAoGdG9rZW5zGAMgAygLMhgubWF0cml4a3YudjEuVG9rZW5SZWNvcmRSBnRva2VucyI2ChFSZWFkUG9saWN5UmVxdWVzdBIhCgxtaW5fcmV2aXNpb24YASABKARSC21pblJldmlzaW9uInMKElJlYWRQb2xpY3lSZXNwb25zZRIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SNgoGcG9saWN5GAIgASgLMhkubWF0cml4a3YudjEuQWNjZXNzUG9saWN5SABSBnBvbGljeYgBAUIJCgdfcG9saWN5IhwKGlByZXBhcmVQb2xpY3lDaGFuZ2VSZXF1ZXN0IlIKG1ByZXBhcmVQb2xpY3lDaGFuZ2VSZXNwb25zZRIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SFwoHd2FsbF9tcxgCIAEoBFIGd2FsbE1zIpYFChNDaGFuZ2VQb2xpY3lSZXF1ZXN0EhsKCWNoYW5nZV9pZBgBIAEoDFIIY2hhbmdlSWQSIwoNYmFzZV9yZXZpc2lvbhgCIAEoBFIMYmFzZVJldmlzaW9uEhcKB3dhbGxfbXMYAyABKARSBndhbGxNcxJAChFncmFudF9wZXJtaXNzaW9ucxgEIAEoCzIRLm1hdHJpeGt2LnYxLlJvbGVIAFIQZ3JhbnRQZXJtaXNzaW9ucxJCChJyZXZva2VfcGVybWlzc2lvbnMYBSABKAsyES5tYXRyaXhrdi52MS5Sb2xlSABSEXJldm9rZVBlcm1pc3Npb25zEjoKC2RlbGV0ZV9yb2xlGAYgASgLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZUgAUgpkZWxldGVSb2xlEjQKC2dyYW50X3JvbGVzGAcgASgLMhEubWF0cml4a3YudjEuVXNlckgAUgpncmFudFJvbGVzEjYKDHJldm9rZV9yb2xlcxgIIAEoCzIRLm1hdHJpeGt2LnYxLlVzZXJIAFILcmV2b2tlUm9sZXMSOgoLZGVsZXRlX3VzZXIYCSABKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lSABSCmRlbGV0ZVVzZXISPQoMY3JlYXRlX3Rva2VuGAogASgLMhgubWF0cml4a3YudjEuVG9rZW5SZWNvcmRIAFILY3JlYXRlVG9rZW4SPAoMZGVsZXRlX3Rva2VuGAsgASgLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZUgAUgtkZWxldGVUb2tlbhIxCgVtZXJnZRgMIAEoCzIZLm1hdHJpeGt2LnYxLkFjY2Vzc1BvbGljeUgAUgVtZXJnZUIICgZjaGFuZ2UiZAoUQ2hhbmdlUG9saWN5UmVzcG9uc2USGgoIcmV2aXNpb24YASABKARSCHJldmlzaW9uEjAKBW5vZGVzGAIgAygLMhoubWF0cml4a3YudjEuTWVtYmVyQWRkcmVzc1IFbm9kZXMiNgoRQXV0aFN0YXR1c1JlcXVlc3QSIQoMbWluX3JldmlzaW9uGAEgASgEUgttaW5SZXZpc2lvbiLcAQoSQXV0aFN0YXR1c1Jlc3BvbnNlEhIKBG5hbWUYASABKAlSBG5hbWUSIQoMYXV0aF9lbmFibGVkGAIgASgIUgthdXRoRW5hYmxlZBIZCgh0bHNfbW9kZRgDIAEoCVIHdGxzTW9kZRIlCg5pc191bnByb3RlY3RlZBgEIAEoCFINaXNVbnByb3RlY3RlZBIfCghyZXZpc2lvbhgFIAEoBEgAUghyZXZpc2lvbogBARIfCgt0bHNfd2FybmluZxgGIAEoCVIKdGxzV2FybmluZ0ILCglfcmV2aXNpb24qhAEKCURpc2tMZXZlbBIaChZESVNLX0xFVkVMX1VOU1BFQ0lGSUVEEAASFAoQRElTS19MRVZFTF9ST09NWRABEhYKEkRJU0tfTEVWRUxfQ1JPV0RFRBACEhMKD0RJU0tfTEVWRUxfRlVMTBADEhgKFERJU0tfTEVWRUxfRVhIQVVTVEVEEARCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
-  imports: [BACKUP_PROTO, KEYSPACE_PROTO, KV_PROTO, READS_PROTO, SHARD_PROTO],
+    'ChZtYXRyaXhrdi92MS9wZWVyLnByb3RvEgttYXRyaXhrdi52MRoYbWF0cml4a3YvdjEvYmFja3VwLnByb3RvGhltYXRyaXhrdi92MS9jYXRhbG9nLnByb3RvGhptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3JlYWRzLnByb3RvGhdtYXRyaXhrdi92MS9zaGFyZC5wcm90byKCEQoLUGVlclJlcXVlc3QSMQoFc2hhcmQYASABKAsyGS5tYXRyaXhrdi52MS5TaGFyZFJlcXVlc3RIAFIFc2hhcmQSSgoOcmVnaXN0ZXJfc3RvcmUYAiABKAsyIS5tYXRyaXhrdi52MS5SZWdpc3RlclN0b3JlUmVxdWVzdEgAUg1yZWdpc3RlclN0b3JlEk0KD3N0b3JlX2hlYXJ0YmVhdBgDIAEoCzIiLm1hdHJpeGt2LnYxLlN0b3JlSGVhcnRiZWF0UmVxdWVzdEgAUg5zdG9yZUhlYXJ0YmVhdBJECgxhbGxvY2F0ZV9pZHMYBCABKAsyHy5tYXRyaXhrdi52MS5BbGxvY2F0ZUlkc1JlcXVlc3RIAFILYWxsb2NhdGVJZHMSNAoGcm91dGVzGAUgASgLMhoubWF0cml4a3YudjEuUm91dGVzUmVxdWVzdEgAUgZyb3V0ZXMSNAoGc3RvcmVzGAYgASgLMhoubWF0cml4a3YudjEuU3RvcmVzUmVxdWVzdEgAUgZzdG9yZXMSNwoHY2x1c3RlchgHIAEoCzIbLm1hdHJpeGt2LnYxLkNsdXN0ZXJSZXF1ZXN0SABSB2NsdXN0ZXISMQoFZHJhaW4YCCABKAsyGS5tYXRyaXhrdi52MS5EcmFpblJlcXVlc3RIAFIFZHJhaW4SRAoMcHJvYmVfbWVtYmVyGAkgASgLMh8ubWF0cml4a3YudjEuUHJvYmVNZW1iZXJSZXF1ZXN0SABSC3Byb2JlTWVtYmVyEk0KD3RyYW5zZmVyX2xlYWRlchgKIAEoCzIiLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVyUmVxdWVzdEgAUg50cmFuc2ZlckxlYWRlchJHCg1wcm9iZV9yZXBsaWNhGAsgASgLMiAubWF0cml4a3YudjEuUHJvYmVSZXBsaWNhUmVxdWVzdEgAUgxwcm9iZVJlcGxpY2ESRAoMcmVwbGljYV9oYXNoGAwgASgLMh8ubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXF1ZXN0SABSC3JlcGxpY2FIYXNoEjQKBnNhZmV0eRgNIAEoCzIaLm1hdHJpeGt2LnYxLlNhZmV0eVJlcXVlc3RIAFIGc2FmZXR5EkcKDWNoYW5nZV9tZW1iZXIYDiABKAsyIC5tYXRyaXhrdi52MS5DaGFuZ2VNZW1iZXJSZXF1ZXN0SABSDGNoYW5nZU1lbWJlchI0CgZldmVudHMYECABKAsyGi5tYXRyaXhrdi52MS5FdmVudHNSZXF1ZXN0SABSBmV2ZW50cxIxCgVzdGF0cxgRIAEoCzIZLm1hdHJpeGt2LnYxLlN0YXRzUmVxdWVzdEgAUgVzdGF0cxJBCgtyZWFkX3BvbGljeRgSIAEoCzIeLm1hdHJpeGt2LnYxLlJlYWRQb2xpY3lSZXF1ZXN0SABSCnJlYWRQb2xpY3kSXQoVcHJlcGFyZV9wb2xpY3lfY2hhbmdlGBMgASgLMicubWF0cml4a3YudjEuUHJlcGFyZVBvbGljeUNoYW5nZVJlcXVlc3RIAFITcHJlcGFyZVBvbGljeUNoYW5nZRJHCg1jaGFuZ2VfcG9saWN5GBQgASgLMiAubWF0cml4a3YudjEuQ2hhbmdlUG9saWN5UmVxdWVzdEgAUgxjaGFuZ2VQb2xpY3kSQQoLYXV0aF9zdGF0dXMYFSABKAsyHi5tYXRyaXhrdi52MS5BdXRoU3RhdHVzUmVxdWVzdEgAUgphdXRoU3RhdHVzEkcKDWNvbmZpcm1fdGVybXMYFiABKAsyIC5tYXRyaXhrdi52MS5Db25maXJtVGVybXNSZXF1ZXN0SABSDGNvbmZpcm1UZXJtcxIrCgNwaW4YFyABKAsyFy5tYXRyaXhrdi52MS5QaW5SZXF1ZXN0SABSA3BpbhI+CgpyZWFkX2luZGV4GBggASgLMh0ubWF0cml4a3YudjEuUmVhZEluZGV4UmVxdWVzdEgAUglyZWFkSW5kZXgSPgoKZXRjZF9wb3J0cxgdIAEoCzIdLm1hdHJpeGt2LnYxLkV0Y2RQb3J0c1JlcXVlc3RIAFIJZXRjZFBvcnRzEjQKBmJhY2t1cBgeIAEoCzIaLm1hdHJpeGt2LnYxLkJhY2t1cFJlcXVlc3RIAFIGYmFja3VwEkoKDmxpc3Rfa2V5c3BhY2VzGB8gASgLMiEubWF0cml4a3YudjEuTGlzdEtleXNwYWNlc1JlcXVlc3RIAFINbGlzdEtleXNwYWNlcxJKCg5wbGFjZV9rZXlzcGFjZRggIAEoCzIhLm1hdHJpeGt2LnYxLlBsYWNlS2V5c3BhY2VSZXF1ZXN0SABSDXBsYWNlS2V5c3BhY2USRwoNbGFzdF9yZXZpc2lvbhghIAEoCzIgLm1hdHJpeGt2LnYxLkxhc3RSZXZpc2lvblJlcXVlc3RIAFIMbGFzdFJldmlzaW9uEk4KEGdpdmVfdXBfa2V5c3BhY2UYIiABKAsyIi5tYXRyaXhrdi52MS5HaXZlVXBLZXlzcGFjZVJlcXVlc3RIAFIOZ2l2ZVVwS2V5c3BhY2USUAoQcmVwb3J0X2tleXNwYWNlcxgjIAEoCzIjLm1hdHJpeGt2LnYxLlJlcG9ydEtleXNwYWNlc1JlcXVlc3RIAFIPcmVwb3J0S2V5c3BhY2VzEkoKDmNyZWF0ZV9yZXBsaWNhGCQgASgLMiEubWF0cml4a3YudjEuQ3JlYXRlUmVwbGljYVJlcXVlc3RIAFINY3JlYXRlUmVwbGljYRJHCg1zZXJ2aW5nX2xlYXNlGCUgASgLMiAubWF0cml4a3YudjEuU2VydmluZ0xlYXNlUmVxdWVzdEgAUgxzZXJ2aW5nTGVhc2VCCQoHcmVxdWVzdCLREQoMUGVlclJlc3BvbnNlEjIKBXNoYXJkGAEgASgLMhoubWF0cml4a3YudjEuU2hhcmRSZXNwb25zZUgAUgVzaGFyZBJLCg5yZWdpc3Rlcl9zdG9yZRgCIAEoCzIiLm1hdHJpeGt2LnYxLlJlZ2lzdGVyU3RvcmVSZXNwb25zZUgAUg1yZWdpc3RlclN0b3JlEk4KD3N0b3JlX2hlYXJ0YmVhdBgDIAEoCzIjLm1hdHJpeGt2LnYxLlN0b3JlSGVhcnRiZWF0UmVzcG9uc2VIAFIOc3RvcmVIZWFydGJlYXQSRQoMYWxsb2NhdGVfaWRzGAQgASgLMiAubWF0cml4a3YudjEuQWxsb2NhdGVJZHNSZXNwb25zZUgAUgthbGxvY2F0ZUlkcxI1CgZyb3V0ZXMYBSABKAsyGy5tYXRyaXhrdi52MS5Sb3V0ZXNSZXNwb25zZUgAUgZyb3V0ZXMSNQoGc3RvcmVzGAYgASgLMhsubWF0cml4a3YudjEuU3RvcmVzUmVzcG9uc2VIAFIGc3RvcmVzEjgKB2NsdXN0ZXIYByABKAsyHC5tYXRyaXhrdi52MS5DbHVzdGVyUmVzcG9uc2VIAFIHY2x1c3RlchIyCgVkcmFpbhgIIAEoCzIaLm1hdHJpeGt2LnYxLkRyYWluUmVzcG9uc2VIAFIFZHJhaW4SRQoMcHJvYmVfbWVtYmVyGAkgASgLMiAubWF0cml4a3YudjEuUHJvYmVNZW1iZXJSZXNwb25zZUgAUgtwcm9iZU1lbWJlchJOCg90cmFuc2Zlcl9sZWFkZXIYCiABKAsyIy5tYXRyaXhrdi52MS5UcmFuc2ZlckxlYWRlclJlc3BvbnNlSABSDnRyYW5zZmVyTGVhZGVyEkgKDXByb2JlX3JlcGxpY2EYCyABKAsyIS5tYXRyaXhrdi52MS5Qcm9iZVJlcGxpY2FSZXNwb25zZUgAUgxwcm9iZVJlcGxpY2ESRQoMcmVwbGljYV9oYXNoGAwgASgLMiAubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXNwb25zZUgAUgtyZXBsaWNhSGFzaBI1CgZzYWZldHkYDSABKAsyGy5tYXRyaXhrdi52MS5TYWZldHlSZXNwb25zZUgAUgZzYWZldHkSSAoNY2hhbmdlX21lbWJlchgOIAEoCzIhLm1hdHJpeGt2LnYxLkNoYW5nZU1lbWJlclJlc3BvbnNlSABSDGNoYW5nZU1lbWJlchIqCgVlcnJvchgPIAEoCzISLm1hdHJpeGt2LnYxLkVycm9ySABSBWVycm9yEjUKBmV2ZW50cxgQIAEoCzIbLm1hdHJpeGt2LnYxLkV2ZW50c1Jlc3BvbnNlSABSBmV2ZW50cxIyCgVzdGF0cxgRIAEoCzIaLm1hdHJpeGt2LnYxLlN0YXRzUmVzcG9uc2VIAFIFc3RhdHMSQgoLcmVhZF9wb2xpY3kYEiABKAsyHy5tYXRyaXhrdi52MS5SZWFkUG9saWN5UmVzcG9uc2VIAFIKcmVhZFBvbGljeRJeChVwcmVwYXJlX3BvbGljeV9jaGFuZ2UYEyABKAsyKC5tYXRyaXhrdi52MS5QcmVwYXJlUG9saWN5Q2hhbmdlUmVzcG9uc2VIAFITcHJlcGFyZVBvbGljeUNoYW5nZRJICg1jaGFuZ2VfcG9saWN5GBQgASgLMiEubWF0cml4a3YudjEuQ2hhbmdlUG9saWN5UmVzcG9uc2VIAFIMY2hhbmdlUG9saWN5EkIKC2F1dGhfc3RhdHVzGBUgASgLMh8ubWF0cml4a3YudjEuQXV0aFN0YXR1c1Jlc3BvbnNlSABSCmF1dGhTdGF0dXMSSAoNY29uZmlybV90ZXJtcxgWIAEoCzIhLm1hdHJpeGt2LnYxLkNvbmZpcm1UZXJtc1Jlc3BvbnNlSABSDGNvbmZpcm1UZXJtcxItCgNwaW4YFyABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIDcGluEj8KCnJlYWRfaW5kZXgYGCABKAsyHi5tYXRyaXhrdi52MS5SZWFkSW5kZXhSZXNwb25zZUgAUglyZWFkSW5kZXgSPwoKZXRjZF9wb3J0cxgdIAEoCzIeLm1hdHJpeGt2LnYxLkV0Y2RQb3J0c1Jlc3BvbnNlSABSCWV0Y2RQb3J0cxI1CgZiYWNrdXAYHiABKAsyGy5tYXRyaXhrdi52MS5CYWNrdXBSZXNwb25zZUgAUgZiYWNrdXASSwoObGlzdF9rZXlzcGFjZXMYHyABKAsyIi5tYXRyaXhrdi52MS5MaXN0S2V5c3BhY2VzUmVzcG9uc2VIAFINbGlzdEtleXNwYWNlcxJLCg5wbGFjZV9rZXlzcGFjZRggIAEoCzIiLm1hdHJpeGt2LnYxLlBsYWNlS2V5c3BhY2VSZXNwb25zZUgAUg1wbGFjZUtleXNwYWNlEkgKDWxhc3RfcmV2aXNpb24YISABKAsyIS5tYXRyaXhrdi52MS5MYXN0UmV2aXNpb25SZXNwb25zZUgAUgxsYXN0UmV2aXNpb24STwoQZ2l2ZV91cF9rZXlzcGFjZRgiIAEoCzIjLm1hdHJpeGt2LnYxLkdpdmVVcEtleXNwYWNlUmVzcG9uc2VIAFIOZ2l2ZVVwS2V5c3BhY2USUQoQcmVwb3J0X2tleXNwYWNlcxgjIAEoCzIkLm1hdHJpeGt2LnYxLlJlcG9ydEtleXNwYWNlc1Jlc3BvbnNlSABSD3JlcG9ydEtleXNwYWNlcxJLCg5jcmVhdGVfcmVwbGljYRgkIAEoCzIiLm1hdHJpeGt2LnYxLkNyZWF0ZVJlcGxpY2FSZXNwb25zZUgAUg1jcmVhdGVSZXBsaWNhEkgKDXNlcnZpbmdfbGVhc2UYJSABKAsyIS5tYXRyaXhrdi52MS5TZXJ2aW5nTGVhc2VSZXNwb25zZUgAUgxzZXJ2aW5nTGVhc2VCCgoIcmVzcG9uc2UiaQoTQ29uZmlybVRlcm1zUmVxdWVzdBIbCglzaGFyZF9pZHMYASADKARSCHNoYXJkSWRzEh8KC3JlcGxpY2FfaWRzGAIgAygEUgpyZXBsaWNhSWRzEhQKBXRlcm1zGAMgAygEUgV0ZXJtcyI0ChRDb25maXJtVGVybXNSZXNwb25zZRIcCgljb25maXJtZWQYASADKAhSCWNvbmZpcm1lZCKlAQoQUmVhZEluZGV4UmVxdWVzdBIbCglzaGFyZF9pZHMYASADKARSCHNoYXJkSWRzEh8KC3JlcGxpY2FfaWRzGAIgAygEUgpyZXBsaWNhSWRzEhQKBXRlcm1zGAMgAygEUgV0ZXJtcxIUCgVyZWFkcxgEIAMoBFIFcmVhZHMSJwoPZm9sbG93c19jb21taXRzGAUgAygIUg5mb2xsb3dzQ29tbWl0cyItChFSZWFkSW5kZXhSZXNwb25zZRIYCgdpbmRleGVzGAEgAygEUgdpbmRleGVzIoEKCgxTaGFyZFJlcXVlc3QSGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHgoKZ2VuZXJhdGlvbhgCIAEoBFIKZ2VuZXJhdGlvbhIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgIIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgJIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBIxCgVzcGxpdBgKIAEoCzIZLm1hdHJpeGt2LnYxLlNwbGl0UmVxdWVzdEgAUgVzcGxpdBI3CgdyZXN0b3JlGAsgASgLMhsubWF0cml4a3YudjEuUmVzdG9yZVJlcXVlc3RIAFIHcmVzdG9yZRI6Cgh0cmFuc2FjdBgNIAEoCzIcLm1hdHJpeGt2LnYxLlRyYW5zYWN0UmVxdWVzdEgAUgh0cmFuc2FjdBI3CgdoaXN0b3J5GA4gASgLMhsubWF0cml4a3YudjEuSGlzdG9yeVJlcXVlc3RIAFIHaGlzdG9yeRIuCgRsaXN0GA8gASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEbGlzdBI+CgxkZWxldGVfcmFuZ2UYECABKAsyGS5tYXRyaXhrdi52MS5Db3VudFJlcXVlc3RIAFILZGVsZXRlUmFuZ2USOgoIa2V5c3BhY2UYESABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZVJlcXVlc3RIAFIIa2V5c3BhY2USQwoNa2V5c3BhY2VfcmVhZBgSIAEoCzIcLm1hdHJpeGt2LnYxLktleXNwYWNlUmVxdWVzdEgAUgxrZXlzcGFjZVJlYWQSQQoLcmVhZF9sZWFzZXMYEyABKAsyHi5tYXRyaXhrdi52MS5SZWFkTGVhc2VzUmVxdWVzdEgAUgpyZWFkTGVhc2VzEjcKB2NvbGxlY3QYFCABKAsyGy5tYXRyaXhrdi52MS5Db2xsZWN0UmVxdWVzdEgAUgdjb2xsZWN0EkQKDGNvbmZpcm1fbWFyaxgVIAEoCzIfLm1hdHJpeGt2LnYxLkNvbmZpcm1NYXJrUmVxdWVzdEgAUgtjb25maXJtTWFyaxJHCg1yZWxlYXNlX2hvbGRzGBYgASgLMiAubWF0cml4a3YudjEuUmVsZWFzZUhvbGRzUmVxdWVzdEgAUgxyZWxlYXNlSG9sZHMSLgoHc2Vzc2lvbhgHIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SIAoJYmFja3VwX2lkGAwgASgJSAFSCGJhY2t1cElkiAEBEi0KA2FnZRgXIAEoCzIbLm1hdHJpeGt2LnYxLlRyYW5zYWN0aW9uQWdlUgNhZ2USFwoHY2FsbF9pZBgYIAEoBFIGY2FsbElkQgsKCW9wZXJhdGlvbkIMCgpfYmFja3VwX2lkIj8KDlRyYW5zYWN0aW9uQWdlEh0KCnN0YXJ0ZWRfYXQYASABKARSCXN0YXJ0ZWRBdBIOCgJpZBgCIAEoDFICaWQi4gcKDVNoYXJkUmVzcG9uc2USLAoDZ2V0GAEgASgLMhgubWF0cml4a3YudjEuR2V0UmVzcG9uc2VIAFIDZ2V0EiwKA3B1dBgCIAEoCzIYLm1hdHJpeGt2LnYxLlB1dFJlc3BvbnNlSABSA3B1dBI1CgZkZWxldGUYAyABKAsyGy5tYXRyaXhrdi52MS5EZWxldGVSZXNwb25zZUgAUgZkZWxldGUSLwoEc2NhbhgEIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZUgAUgRzY2FuEjIKBWJhdGNoGAUgASgLMhoubWF0cml4a3YudjEuQmF0Y2hSZXNwb25zZUgAUgViYXRjaBIyCgVjb3VudBgGIAEoCzIaLm1hdHJpeGt2LnYxLkNvdW50UmVzcG9uc2VIAFIFY291bnQSMgoFc3BsaXQYByABKAsyGi5tYXRyaXhrdi52MS5TcGxpdFJlc3BvbnNlSABSBXNwbGl0EjgKB3Jlc3RvcmUYCCABKAsyHC5tYXRyaXhrdi52MS5SZXN0b3JlUmVzcG9uc2VIAFIHcmVzdG9yZRI7Cgh0cmFuc2FjdBgJIAEoCzIdLm1hdHJpeGt2LnYxLlRyYW5zYWN0UmVzcG9uc2VIAFIIdHJhbnNhY3QSPQoMc2Nhbl90b19sb2NrGAogASgLMhkubWF0cml4a3YudjEuU2NhblJlc3BvbnNlSABSCnNjYW5Ub0xvY2sSOAoHaGlzdG9yeRgLIAEoCzIcLm1hdHJpeGt2LnYxLkhpc3RvcnlSZXNwb25zZUgAUgdoaXN0b3J5Ei8KBGxpc3QYDCABKAsyGS5tYXRyaXhrdi52MS5MaXN0UmVzcG9uc2VIAFIEbGlzdBI/CgxkZWxldGVfcmFuZ2UYDSABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEjsKCGtleXNwYWNlGA4gASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VSZXNwb25zZUgAUghrZXlzcGFjZRJCCgtyZWFkX2xlYXNlcxgPIAEoCzIfLm1hdHJpeGt2LnYxLlJlYWRMZWFzZXNSZXNwb25zZUgAUgpyZWFkTGVhc2VzEjgKB2NvbGxlY3QYECABKAsyHC5tYXRyaXhrdi52MS5Db2xsZWN0UmVzcG9uc2VIAFIHY29sbGVjdBIjCgxjb25maXJtX21hcmsYESABKAhIAFILY29uZmlybU1hcmsSJQoNcmVsZWFzZV9ob2xkcxgSIAEoCEgAUgxyZWxlYXNlSG9sZHNCCAoGcmVzdWx0Ij0KDUxlYXNlUG9zaXRpb24SEgoEbmFtZRgBIAEoDFIEbmFtZRIYCgd2ZXJzaW9uGAIgASgEUgd2ZXJzaW9uIpABChFSZWFkTGVhc2VzUmVxdWVzdBIuCgRmcm9tGAEgASgLMhoubWF0cml4a3YudjEuTGVhc2VQb3NpdGlvblIEZnJvbRIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQSIwoNd2l0aF9iaW5kaW5ncxgEIAEoCFIMd2l0aEJpbmRpbmdzIjoKDExlYXNlQmluZGluZxIQCgNrZXkYASABKAxSA2tleRIYCgd2ZXJzaW9uGAIgASgEUgd2ZXJzaW9uIqoBCgtTdG9yZWRMZWFzZRIqCgJpZBgBIAEoCzIaLm1hdHJpeGt2LnYxLkxlYXNlUG9zaXRpb25SAmlkEhUKBnR0bF9tcxgCIAEoBFIFdHRsTXMSIQoMcmVtYWluaW5nX21zGAMgASgEUgtyZW1haW5pbmdNcxI1CghiaW5kaW5ncxgEIAMoCzIZLm1hdHJpeGt2LnYxLkxlYXNlQmluZGluZ1IIYmluZGluZ3MidgoSUmVhZExlYXNlc1Jlc3BvbnNlEjAKBmxlYXNlcxgBIAMoCzIYLm1hdHJpeGt2LnYxLlN0b3JlZExlYXNlUgZsZWFzZXMSLgoEbmV4dBgCIAEoCzIaLm1hdHJpeGt2LnYxLkxlYXNlUG9zaXRpb25SBG5leHQivgIKDkhpc3RvcnlSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5EhQKBXN0YXJ0GAIgASgMUgVzdGFydBIQCgNlbmQYAyABKAxSA2VuZBIZCgVhZnRlchgEIAEoBEgAUgVhZnRlcogBARIYCgV1cF90bxgFIAEoBEgBUgR1cFRviAEBEhcKB3dhaXRfbXMYBiABKA1SBndhaXRNcxIbCglieXRlc19tYXgYByABKA1SCGJ5dGVzTWF4EhsKCWlzX3N0cmljdBgIIAEoCFIIaXNTdHJpY3QSIAoJc2hhcmRfZW5kGAkgASgMSAJSCHNoYXJkRW5kiAEBEiYKD21heV9vbWl0X3ZhbHVlcxgKIAEoCFINbWF5T21pdFZhbHVlc0IICgZfYWZ0ZXJCCAoGX3VwX3RvQgwKCl9zaGFyZF9lbmQioQIKD0hpc3RvcnlSZXNwb25zZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSNAoHcmVjb3JkcxgDIAMoCzIaLm1hdHJpeGt2LnYxLkhpc3RvcnlSZWNvcmRSB3JlY29yZHMSGgoIcG9zaXRpb24YBCABKARSCHBvc2l0aW9uEiIKCm9yaWdpbl9lbmQYBSABKAxIAFIJb3JpZ2luRW5kiAEBEhsKCWlzX2xhdGVzdBgGIAEoCFIIaXNMYXRlc3QSIQoMdHVybm92ZXJfcHBtGAcgASgNUgt0dXJub3ZlclBwbRIhCgxvbWl0c192YWx1ZXMYCCABKAhSC29taXRzVmFsdWVzQg0KC19vcmlnaW5fZW5kIlwKDUhpc3RvcnlSZWNvcmQSGgoIcG9zaXRpb24YASABKARSCHBvc2l0aW9uEi8KBmV2ZW50cxgCIAMoCzIXLm1hdHJpeGt2LnYxLldhdGNoRXZlbnRSBmV2ZW50cyJZCgxMaXN0UmVzcG9uc2USLQoEcGFnZRgBIAEoCzIZLm1hdHJpeGt2LnYxLlNjYW5SZXNwb25zZVIEcGFnZRIaCghwb3NpdGlvbhgCIAEoBFIIcG9zaXRpb24inwEKD1RyYW5zYWN0UmVxdWVzdBIYCgdjb21tYW5kGAEgASgMUgdjb21tYW5kEhIKBHRpbWUYAiABKARSBHRpbWUSKwoRd3JpdGFibGVfcHJlZml4ZXMYAyADKAxSEHdyaXRhYmxlUHJlZml4ZXMSIgoKc3RhcnRlZF9hdBgEIAEoBEgAUglzdGFydGVkQXSIAQFCDQoLX3N0YXJ0ZWRfYXQiPgoQVHJhbnNhY3RSZXNwb25zZRIWCgZyZXN1bHQYASABKAxSBnJlc3VsdBISCgR0aW1lGAIgASgEUgR0aW1lIskBCg5SZXN0b3JlUmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIWCgZhY3Rpb24YAiABKAlSBmFjdGlvbhIbCgliYWNrdXBfaWQYAyABKAlSCGJhY2t1cElkEiMKDXZlcnNpb25fZmxvb3IYBCABKARSDHZlcnNpb25GbG9vchISCgRrZXlzGAUgAygMUgRrZXlzEhgKB2VudHJpZXMYBiABKAxSB2VudHJpZXMSFQoDZW5kGAcgASgMSABSA2VuZIgBAUIGCgRfZW5kInkKD1Jlc3RvcmVSZXNwb25zZRIUCgVwaGFzZRgBIAEoCVIFcGhhc2USGwoJYmFja3VwX2lkGAIgASgJUghiYWNrdXBJZBIQCgNlbmQYAyABKAxSA2VuZBIhCgxsYXN0X3ZlcnNpb24YBCABKARSC2xhc3RWZXJzaW9uIiAKDFNwbGl0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleSJOCg1TcGxpdFJlc3BvbnNlEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEiIKDWxlZnRfc2hhcmRfaWQYAiABKARSC2xlZnRTaGFyZElkIrUCCg9TdG9yZURlc2NyaXB0b3ISDgoCaWQYASABKARSAmlkEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIhCgxodHRwX2FkZHJlc3MYBCABKAlSC2h0dHBBZGRyZXNzEhgKB3ZlcnNpb24YBSABKAlSB3ZlcnNpb24SQAoGbGFiZWxzGAYgAygLMigubWF0cml4a3YudjEuU3RvcmVEZXNjcmlwdG9yLkxhYmVsc0VudHJ5UgZsYWJlbHMSKgoRaXNfcHJvcGhldF9tZW1iZXIYByABKAhSD2lzUHJvcGhldE1lbWJlcho5CgtMYWJlbHNFbnRyeRIQCgNrZXkYASABKAlSA2tleRIUCgV2YWx1ZRgCIAEoCVIFdmFsdWU6AjgBIrUBChRSZWdpc3RlclN0b3JlUmVxdWVzdBIyCgVzdG9yZRgBIAEoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIFc3RvcmUSIAoLaW5jYXJuYXRpb24YAiABKARSC2luY2FybmF0aW9uEhQKBW5vbmNlGAMgASgMUgVub25jZRIxChRlYXJsaWVyX2luY2FybmF0aW9ucxgEIAMoBFITZWFybGllckluY2FybmF0aW9ucyJtChVSZWdpc3RlclN0b3JlUmVzcG9uc2USGQoIc3RvcmVfaWQYASABKARSB3N0b3JlSWQSOQoOaW5pdGlhbF9zaGFyZHMYAiADKAsyEi5tYXRyaXhrdi52MS5TaGFyZFINaW5pdGlhbFNoYXJkcyJwCg1SZXBsaWNhSGVhbHRoEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBIhCgxkb3duX3NlY29uZHMYAiABKA1SC2Rvd25TZWNvbmRzEh0KCmlzX3BlbmRpbmcYAyABKAhSCWlzUGVuZGluZyKBAgoLU2hhcmRSZXBvcnQSKAoFc2hhcmQYASABKAsyEi5tYXRyaXhrdi52MS5TaGFyZFIFc2hhcmQSEgoEdGVybRgCIAEoBFIEdGVybRIqChFsZWFkZXJfcmVwbGljYV9pZBgDIAEoBFIPbGVhZGVyUmVwbGljYUlkEjIKBmhlYWx0aBgEIAMoCzIaLm1hdHJpeGt2LnYxLlJlcGxpY2FIZWFsdGhSBmhlYWx0aBIdCgpzaXplX2J5dGVzGAUgASgEUglzaXplQnl0ZXMSEgoEa2V5cxgGIAEoBFIEa2V5cxIhCgxtZW1vcnlfYnl0ZXMYByABKARSC21lbW9yeUJ5dGVzIkoKDkRhbWFnZWRSZXBsaWNhEhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh0KCnJlcGxpY2FfaWQYAiABKARSCXJlcGxpY2FJZCLWBgoVU3RvcmVIZWFydGJlYXRSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEiAKC2luY2FybmF0aW9uGAIgASgEUgtpbmNhcm5hdGlvbhIUCgVub25jZRgDIAEoDFIFbm9uY2USJQoOY2FwYWNpdHlfYnl0ZXMYBCABKARSDWNhcGFjaXR5Qnl0ZXMSHQoKZnJlZV9ieXRlcxgFIAEoBFIJZnJlZUJ5dGVzEh0KCnNpemVfYnl0ZXMYBiABKARSCXNpemVCeXRlcxIWCgZzaGFyZHMYByABKA1SBnNoYXJkcxIYCgdsZWFkZXJzGAggASgNUgdsZWFkZXJzEisKEXNuYXBzaG90c19zZW5kaW5nGAkgASgNUhBzbmFwc2hvdHNTZW5kaW5nEi8KE3NuYXBzaG90c19yZWNlaXZpbmcYCiABKA1SEnNuYXBzaG90c1JlY2VpdmluZxIyCgdyZXBvcnRzGAsgAygLMhgubWF0cml4a3YudjEuU2hhcmRSZXBvcnRSB3JlcG9ydHMSHwoLaXNfY29tcGxldGUYDCABKAhSCmlzQ29tcGxldGUSNQoKZGlza19sZXZlbBgNIAEoDjIWLm1hdHJpeGt2LnYxLkRpc2tMZXZlbFIJZGlza0xldmVsEkYKEGRhbWFnZWRfcmVwbGljYXMYDiADKAsyGy5tYXRyaXhrdi52MS5EYW1hZ2VkUmVwbGljYVIPZGFtYWdlZFJlcGxpY2FzEisKEXN1cHBvcnRlZF92ZXJzaW9uGA8gASgNUhBzdXBwb3J0ZWRWZXJzaW9uEiEKDHByb3BoZXRfdGVybRgQIAEoBFILcHJvcGhldFRlcm0SJwoPc3RvcmVzX3JldmlzaW9uGBEgASgEUg5zdG9yZXNSZXZpc2lvbhItCgVsb2FkcxgSIAMoCzIXLm1hdHJpeGt2LnYxLkxvYWRSZXBvcnRSBWxvYWRzEiAKDGhhc19pZGxlX2NwdRgTIAEoCFIKaGFzSWRsZUNwdRIhCgxtZW1vcnlfYnl0ZXMYFCABKARSC21lbW9yeUJ5dGVzEjQKFm1lbW9yeV9hbGxvd2FuY2VfYnl0ZXMYFSABKARSFG1lbW9yeUFsbG93YW5jZUJ5dGVzIr4BCgpMb2FkUmVwb3J0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEhQKBXJlYWRzGAIgASgNUgVyZWFkcxIWCgZ3cml0ZXMYAyABKA1SBndyaXRlcxInCg9pc191bnNwbGl0dGFibGUYBCABKAhSDmlzVW5zcGxpdHRhYmxlEiUKDnNwbGl0X29ic3RhY2xlGAUgASgJUg1zcGxpdE9ic3RhY2xlEhcKB2hvdF9rZXkYBiABKAxSBmhvdEtleSJGCgpBZGRMZWFybmVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBIZCghzdG9yZV9pZBgCIAEoBFIHc3RvcmVJZCIoCgdQcm9tb3RlEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCInCgZSZW1vdmUSHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkIi8KDlRyYW5zZmVyTGVhZGVyEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZCIbCgVTcGxpdBISCgRrZXlzGAEgAygMUgRrZXlzIukCCglTaGFyZFN0ZXASGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSKAoFZXBvY2gYAiABKAsyEi5tYXRyaXhrdi52MS5FcG9jaFIFZXBvY2gSOgoLYWRkX2xlYXJuZXIYAyABKAsyFy5tYXRyaXhrdi52MS5BZGRMZWFybmVySABSCmFkZExlYXJuZXISMAoHcHJvbW90ZRgEIAEoCzIULm1hdHJpeGt2LnYxLlByb21vdGVIAFIHcHJvbW90ZRItCgZyZW1vdmUYBSABKAsyEy5tYXRyaXhrdi52MS5SZW1vdmVIAFIGcmVtb3ZlEkYKD3RyYW5zZmVyX2xlYWRlchgGIAEoCzIbLm1hdHJpeGt2LnYxLlRyYW5zZmVyTGVhZGVySABSDnRyYW5zZmVyTGVhZGVyEioKBXNwbGl0GAcgASgLMhIubWF0cml4a3YudjEuU3BsaXRIAFIFc3BsaXRCBgoEc3RlcCK2AwoWU3RvcmVIZWFydGJlYXRSZXNwb25zZRIhCgxwcm9waGV0X3Rlcm0YASABKARSC3Byb3BoZXRUZXJtEiwKBXN0ZXBzGAIgAygLMhYubWF0cml4a3YudjEuU2hhcmRTdGVwUgVzdGVwcxI5Cg5pbml0aWFsX3NoYXJkcxgDIAMoCzISLm1hdHJpeGt2LnYxLlNoYXJkUg1pbml0aWFsU2hhcmRzEjQKBnN0b3JlcxgEIAMoCzIcLm1hdHJpeGt2LnYxLlN0b3JlRGVzY3JpcHRvclIGc3RvcmVzEiQKDmZ1bGxfc3RvcmVfaWRzGAUgAygEUgxmdWxsU3RvcmVJZHMSHwoLaXNfZHJhaW5pbmcYBiABKAhSCmlzRHJhaW5pbmcSIgoMaW5jYXJuYXRpb25zGAcgAygEUgxpbmNhcm5hdGlvbnMSJwoPc3RvcmVzX3JldmlzaW9uGAggASgEUg5zdG9yZXNSZXZpc2lvbhIfCgtzcGxpdF9wYXJ0cxgJIAEoDVIKc3BsaXRQYXJ0cxIlCg5zcGxpdF9vYnN0YWNsZRgKIAEoCVINc3BsaXRPYnN0YWNsZSJNChJBbGxvY2F0ZUlkc1JlcXVlc3QSFAoFY291bnQYASABKA1SBWNvdW50EiEKDHNwbGl0X3JlYXNvbhgCIAEoCVILc3BsaXRSZWFzb24iKwoTQWxsb2NhdGVJZHNSZXNwb25zZRIUCgVmaXJzdBgBIAEoBFIFZmlyc3QiTQoNUm91dGVzUmVxdWVzdBIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSFAoFbGltaXQYAyABKA1SBWxpbWl0ItwBCgVSb3V0ZRIoCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkUgVzaGFyZBIwCgZsZWFkZXIYAiABKAsyEy5tYXRyaXhrdi52MS5MZWFkZXJIAFIGbGVhZGVyiAEBEh0KCnNpemVfYnl0ZXMYAyABKARSCXNpemVCeXRlcxISCgRrZXlzGAQgASgEUgRrZXlzEjAKBGxvYWQYBSABKAsyFy5tYXRyaXhrdi52MS5Mb2FkUmVwb3J0SAFSBGxvYWSIAQFCCQoHX2xlYWRlckIHCgVfbG9hZCI8Cg5Sb3V0ZXNSZXNwb25zZRIqCgZyb3V0ZXMYASADKAsyEi5tYXRyaXhrdi52MS5Sb3V0ZVIGcm91dGVzIg8KDVN0b3Jlc1JlcXVlc3QivQMKC1N0b3JlU3RhdHVzEjIKBXN0b3JlGAEgASgLMhwubWF0cml4a3YudjEuU3RvcmVEZXNjcmlwdG9yUgVzdG9yZRIUCgVzdGF0ZRgCIAEoCVIFc3RhdGUSFgoGc2hhcmRzGAMgASgNUgZzaGFyZHMSGAoHbGVhZGVycxgEIAEoDVIHbGVhZGVycxIdCgpzaXplX2J5dGVzGAUgASgEUglzaXplQnl0ZXMSKgoRbGFzdF9oZWFydGJlYXRfbXMYBiABKARSD2xhc3RIZWFydGJlYXRNcxIdCgpibG9ja2VkX2J5GAcgASgJUglibG9ja2VkQnkSJQoOY2FwYWNpdHlfYnl0ZXMYCCABKARSDWNhcGFjaXR5Qnl0ZXMSHQoKZnJlZV9ieXRlcxgJIAEoBFIJZnJlZUJ5dGVzEjUKCmRpc2tfbGV2ZWwYCiABKA4yFi5tYXRyaXhrdi52MS5EaXNrTGV2ZWxSCWRpc2tMZXZlbBIpChBkYW1hZ2VkX3JlcGxpY2FzGAsgASgNUg9kYW1hZ2VkUmVwbGljYXMSIAoLaW5jYXJuYXRpb24YDCABKARSC2luY2FybmF0aW9uImMKDlN0b3Jlc1Jlc3BvbnNlEjAKBnN0b3JlcxgBIAMoCzIYLm1hdHJpeGt2LnYxLlN0b3JlU3RhdHVzUgZzdG9yZXMSHwoLaW5zdGFuY2VfaWQYAiABKAlSCmluc3RhbmNlSWQiEAoOQ2x1c3RlclJlcXVlc3QigwEKDVJlcGxpY2FEYW1hZ2USGQoIc2hhcmRfaWQYASABKARSB3NoYXJkSWQSHQoKcmVwbGljYV9pZBgCIAEoBFIJcmVwbGljYUlkEhkKCHN0b3JlX2lkGAMgASgEUgdzdG9yZUlkEh0KCmJsb2NrZWRfYnkYBCABKAlSCWJsb2NrZWRCeSKDAQoMTWVtYmVySGVhbHRoEh0KCnJlcGxpY2FfaWQYASABKARSCXJlcGxpY2FJZBITCgVpc191cBgCIAEoCFIEaXNVcBIgCgxpc19jYXVnaHRfdXAYAyABKAhSCmlzQ2F1Z2h0VXASHQoKaXNfbGVhcm5lchgEIAEoCFIJaXNMZWFybmVyIooBCgZNZW1iZXISHQoKcmVwbGljYV9pZBgBIAEoBFIJcmVwbGljYUlkEhIKBG5hbWUYAiABKAlSBG5hbWUSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcxIUCgVub25jZRgEIAEoDFIFbm9uY2USHQoKaXNfbGVhdmluZxgFIAEoCFIJaXNMZWF2aW5nIo8BCgpNZW1iZXJzaGlwEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhItCgdtZW1iZXJzGAIgAygLMhMubWF0cml4a3YudjEuTWVtYmVyUgdtZW1iZXJzEjYKCGZvdW5kZXJzGAMgAygLMhoubWF0cml4a3YudjEuTWVtYmVyQWRkcmVzc1IIZm91bmRlcnMiPQoNTWVtYmVyQWRkcmVzcxISCgRuYW1lGAEgASgJUgRuYW1lEhgKB2FkZHJlc3MYAiABKAlSB2FkZHJlc3MilwEKE0NoYW5nZU1lbWJlclJlcXVlc3QSFgoGYWN0aW9uGAEgASgJUgZhY3Rpb24SEgoEbmFtZRgCIAEoCVIEbmFtZRIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzEh0KCnJlcGxpY2FfaWQYBCABKARSCXJlcGxpY2FJZBIbCglpc19mb3JjZWQYBSABKAhSCGlzRm9yY2VkIhYKFENoYW5nZU1lbWJlclJlc3BvbnNlIuQGCg9DbHVzdGVyUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEiIKDGJvb3RzdHJhcHBlZBgCIAEoCFIMYm9vdHN0cmFwcGVkEiEKDG1heF9yZXBsaWNhcxgDIAEoDVILbWF4UmVwbGljYXMSOQoZcHJvcGhldF9sZWFkZXJfcmVwbGljYV9pZBgEIAEoBFIWcHJvcGhldExlYWRlclJlcGxpY2FJZBIhCgxwcm9waGV0X3Rlcm0YBSABKARSC3Byb3BoZXRUZXJtEhYKBnN0b3JlcxgGIAEoDVIGc3RvcmVzEhsKCXN0b3Jlc191cBgHIAEoDVIIc3RvcmVzVXASFgoGc2hhcmRzGAggASgNUgZzaGFyZHMSNgoXc2hhcmRzX3VuZGVyX3JlcGxpY2F0ZWQYCSABKA1SFXNoYXJkc1VuZGVyUmVwbGljYXRlZBIyChVzaGFyZHNfd2l0aG91dF9sZWFkZXIYCiABKA1SE3NoYXJkc1dpdGhvdXRMZWFkZXISRQoQZGFtYWdlZF9yZXBsaWNhcxgLIAMoCzIaLm1hdHJpeGt2LnYxLlJlcGxpY2FEYW1hZ2VSD2RhbWFnZWRSZXBsaWNhcxI7Chp1bmRlcl9yZXBsaWNhdGVkX3NoYXJkX2lkcxgMIAMoBFIXdW5kZXJSZXBsaWNhdGVkU2hhcmRJZHMSQgoPcHJvcGhldF9tZW1iZXJzGA0gAygLMhkubWF0cml4a3YudjEuTWVtYmVySGVhbHRoUg5wcm9waGV0TWVtYmVycxI8CgptZW1iZXJzaGlwGA4gASgLMhcubWF0cml4a3YudjEuTWVtYmVyc2hpcEgAUgptZW1iZXJzaGlwiAEBEicKD2NsdXN0ZXJfdmVyc2lvbhgPIAEoDVIOY2x1c3RlclZlcnNpb24SOwoaY2x1c3Rlcl92ZXJzaW9uX2Jsb2NrZWRfYnkYECABKAlSF2NsdXN0ZXJWZXJzaW9uQmxvY2tlZEJ5Ei8KCHdhcm5pbmdzGBEgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncxIoChBpc19yZXBhaXJfcGF1c2VkGBIgASgIUg5pc1JlcGFpclBhdXNlZEINCgtfbWVtYmVyc2hpcCIqCg1TYWZldHlSZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkIhwKBlJlbWFyaxISCgR0ZXh0GAEgASgJUgR0ZXh0It0BCg5TYWZldHlSZXNwb25zZRIfCgtjYW5fcmVzdGFydBgBIAEoCFIKY2FuUmVzdGFydBIdCgpjYW5fZm9yZ2V0GAIgASgIUgljYW5Gb3JnZXQSLwoIYmxvY2tlcnMYAyADKAsyEy5tYXRyaXhrdi52MS5SZW1hcmtSCGJsb2NrZXJzEi8KCHdhcm5pbmdzGAQgAygLMhMubWF0cml4a3YudjEuUmVtYXJrUgh3YXJuaW5ncxIpChBtaXNzaW5nX3JlcGxpY2FzGAUgASgNUg9taXNzaW5nUmVwbGljYXMiQQoMRHJhaW5SZXF1ZXN0EhkKCHN0b3JlX2lkGAEgASgEUgdzdG9yZUlkEhYKBmNhbmNlbBgCIAEoCFIGY2FuY2VsIg8KDURyYWluUmVzcG9uc2UiXQoSUHJvYmVNZW1iZXJSZXF1ZXN0EhIKBG5hbWUYASABKAlSBG5hbWUSFAoFbm9uY2UYAiABKAxSBW5vbmNlEh0KCnJlcGxpY2FfaWQYAyABKARSCXJlcGxpY2FJZCI7ChNQcm9iZU1lbWJlclJlc3BvbnNlEiQKDmhhc190YWtlbl9wYXJ0GAEgASgIUgxoYXNUYWtlblBhcnQiUgoVVHJhbnNmZXJMZWFkZXJSZXF1ZXN0EhkKCHNoYXJkX2lkGAEgASgEUgdzaGFyZElkEh4KC3RvX3N0b3JlX2lkGAIgASgEUgl0b1N0b3JlSWQiGAoWVHJhbnNmZXJMZWFkZXJSZXNwb25zZSKzAgoTUHJvYmVSZXBsaWNhUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQSHwoLbWVtYmVyX25hbWUYAyABKAlSCm1lbWJlck5hbWUSIQoMbWVtYmVyX25vbmNlGAQgASgMUgttZW1iZXJOb25jZRIgCgtpbmNhcm5hdGlvbhgFIAEoBFILaW5jYXJuYXRpb24SMQoUZWFybGllcl9pbmNhcm5hdGlvbnMYBiADKARSE2VhcmxpZXJJbmNhcm5hdGlvbnMSOgoKdGFpbF9zcGxpdBgHIAEoCzIWLm1hdHJpeGt2LnYxLlRhaWxTcGxpdEgAUgl0YWlsU3BsaXSIAQFCDQoLX3RhaWxfc3BsaXQiVgoJVGFpbFNwbGl0EhIKBHRhaWwYASABKARSBHRhaWwSEgoEcmVzdBgCIAEoBFIEcmVzdBIhCgxsYXN0X3ZlcnNpb24YAyABKARSC2xhc3RWZXJzaW9uIpwEChRQcm9iZVJlcGxpY2FSZXNwb25zZRItCgVzaGFyZBgBIAEoCzISLm1hdHJpeGt2LnYxLlNoYXJkSABSBXNoYXJkiAEBEh8KC2hhc19oaXN0b3J5GAIgASgIUgpoYXNIaXN0b3J5EiQKDmhhc19vdGhlcl9kaXNrGAMgASgIUgxoYXNPdGhlckRpc2sSJAoOaXNfbGVmdF9iZWhpbmQYBCABKAhSDGlzTGVmdEJlaGluZBIrChFzdXBwb3J0ZWRfdmVyc2lvbhgFIAEoDVIQc3VwcG9ydGVkVmVyc2lvbhInCg9jbHVzdGVyX3ZlcnNpb24YBiABKA1SDmNsdXN0ZXJWZXJzaW9uEi0KEmR1cmFibGVfZ2VuZXJhdGlvbhgHIAEoBFIRZHVyYWJsZUdlbmVyYXRpb24SFwoHaXNfYnVzeRgIIAEoCFIGaXNCdXN5El4KD2NsdXN0ZXJfb3B0aW9ucxgJIAMoCzI1Lm1hdHJpeGt2LnYxLlByb2JlUmVwbGljYVJlc3BvbnNlLkNsdXN0ZXJPcHRpb25zRW50cnlSDmNsdXN0ZXJPcHRpb25zEh0KCmlzX2Nyb3dkZWQYCiABKAhSCWlzQ3Jvd2RlZBpBChNDbHVzdGVyT3B0aW9uc0VudHJ5EhAKA2tleRgBIAEoCVIDa2V5EhQKBXZhbHVlGAIgASgJUgV2YWx1ZToCOAFCCAoGX3NoYXJkImQKElJlcGxpY2FIYXNoUmVxdWVzdBIZCghzaGFyZF9pZBgBIAEoBFIHc2hhcmRJZBIdCgpyZXBsaWNhX2lkGAIgASgEUglyZXBsaWNhSWQSFAoFaW5kZXgYAyABKARSBWluZGV4Ir0BChNSZXBsaWNhSGFzaFJlc3BvbnNlEjwKBXN0YXRlGAEgASgOMiYubWF0cml4a3YudjEuUmVwbGljYUhhc2hSZXNwb25zZS5TdGF0ZVIFc3RhdGUSEgoEaGFzaBgCIAEoDFIEaGFzaCJUCgVTdGF0ZRIVChFTVEFURV9VTlNQRUNJRklFRBAAEhEKDVNUQVRFX1VOS05PV04QARIRCg1TVEFURV9QRU5ESU5HEAISDgoKU1RBVEVfRE9ORRADImsKDUV2ZW50c1JlcXVlc3QSFAoFbGltaXQYASABKA1SBWxpbWl0Eh0KCmFmdGVyX3Rlcm0YAiABKARSCWFmdGVyVGVybRIlCg5hZnRlcl9zZXF1ZW5jZRgDIAEoBFINYWZ0ZXJTZXF1ZW5jZSLyAQoMQ2x1c3RlckV2ZW50EhIKBHRlcm0YASABKARSBHRlcm0SGgoIc2VxdWVuY2UYAiABKARSCHNlcXVlbmNlEhcKB3dhbGxfbXMYAyABKARSBndhbGxNcxISCgR0eXBlGAQgASgJUgR0eXBlEh0KCmlzX3dhcm5pbmcYBSABKAhSCWlzV2FybmluZxIYCgdtZXNzYWdlGAYgASgJUgdtZXNzYWdlEhYKBnJlYXNvbhgHIAEoCVIGcmVhc29uEhkKCHNoYXJkX2lkGAggASgEUgdzaGFyZElkEhkKCHN0b3JlX2lkGAkgASgEUgdzdG9yZUlkIkMKDkV2ZW50c1Jlc3BvbnNlEjEKBmV2ZW50cxgBIAMoCzIZLm1hdHJpeGt2LnYxLkNsdXN0ZXJFdmVudFIGZXZlbnRzIg4KDFN0YXRzUmVxdWVzdCJdCg1SZXF1ZXN0VG90YWxzEhoKCHJlcXVlc3RzGAEgASgEUghyZXF1ZXN0cxIWCgZlcnJvcnMYAiABKARSBmVycm9ycxIYCgdsYXRlbmN5GAMgAygEUgdsYXRlbmN5ItMBCg5LZXlzcGFjZVJlcG9ydBISCgRuYW1lGAEgASgJUgRuYW1lEhsKCXdpbmRvd19tcxgCIAEoBFIId2luZG93TXMSGgoIcmVxdWVzdHMYAyABKARSCHJlcXVlc3RzEiMKDXRocmVhZF9taWNyb3MYBCABKARSDHRocmVhZE1pY3JvcxIhCgxtZW1vcnlfYnl0ZXMYBSABKARSC21lbW9yeUJ5dGVzEhgKB3dhdGNoZXMYBiABKARSB3dhdGNoZXMSEgoEZnVsbBgHIAMoCVIEZnVsbCLhAQoNU3RhdHNSZXNwb25zZRISCgRuYW1lGAEgASgJUgRuYW1lEhsKCXVwdGltZV9tcxgCIAEoBFIIdXB0aW1lTXMSMAoFcmVhZHMYAyABKAsyGi5tYXRyaXhrdi52MS5SZXF1ZXN0VG90YWxzUgVyZWFkcxIyCgZ3cml0ZXMYBCABKAsyGi5tYXRyaXhrdi52MS5SZXF1ZXN0VG90YWxzUgZ3cml0ZXMSOQoJa2V5c3BhY2VzGAUgAygLMhsubWF0cml4a3YudjEuS2V5c3BhY2VSZXBvcnRSCWtleXNwYWNlcyJMCgpQZXJtaXNzaW9uEhIKBHR5cGUYASABKAlSBHR5cGUSFgoGcHJlZml4GAIgASgMUgZwcmVmaXgSEgoEbmFtZRgDIAEoCVIEbmFtZSJVCgRSb2xlEhIKBG5hbWUYASABKAlSBG5hbWUSOQoLcGVybWlzc2lvbnMYAiADKAsyFy5tYXRyaXhrdi52MS5QZXJtaXNzaW9uUgtwZXJtaXNzaW9ucyIgCgpQb2xpY3lOYW1lEhIKBG5hbWUYASABKAlSBG5hbWUiSQoEVXNlchISCgRuYW1lGAEgASgJUgRuYW1lEi0KBXJvbGVzGAIgAygLMhcubWF0cml4a3YudjEuUG9saWN5TmFtZVIFcm9sZXMilQEKC1Rva2VuUmVjb3JkEhIKBGhhc2gYASABKAlSBGhhc2gSEgoEdXNlchgCIAEoCVIEdXNlchIgCgtkZXNjcmlwdGlvbhgDIAEoCVILZGVzY3JpcHRpb24SHQoKY3JlYXRlZF9hdBgEIAEoBFIJY3JlYXRlZEF0Eh0KCmV4cGlyZXNfYXQYBSABKARSCWV4cGlyZXNBdCKSAQoMQWNjZXNzUG9saWN5EicKBXJvbGVzGAEgAygLMhEubWF0cml4a3YudjEuUm9sZVIFcm9sZXMSJwoFdXNlcnMYAiADKAsyES5tYXRyaXhrdi52MS5Vc2VyUgV1c2VycxIwCgZ0b2tlbnMYAyADKAsyGC5tYXRyaXhrdi52MS5Ub2tlblJlY29yZFIGdG9rZW5zIjYKEVJlYWRQb2xpY3lSZXF1ZXN0EiEKDG1pbl9yZXZpc2lvbhgBIAEoBFILbWluUmV2aXNpb24icwoSUmVhZFBvbGljeVJlc3BvbnNlEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhI2CgZwb2xpY3kYAiABKAsyGS5tYXRyaXhrdi52MS5BY2Nlc3NQb2xpY3lIAFIGcG9saWN5iAEBQgkKB19wb2xpY3kiHAoaUHJlcGFyZVBvbGljeUNoYW5nZVJlcXVlc3QiUgobUHJlcGFyZVBvbGljeUNoYW5nZVJlc3BvbnNlEhoKCHJldmlzaW9uGAEgASgEUghyZXZpc2lvbhIXCgd3YWxsX21zGAIgASgEUgZ3YWxsTXMilgUKE0NoYW5nZVBvbGljeVJlcXVlc3QSGwoJY2hhbmdlX2lkGAEgASgMUghjaGFuZ2VJZBIjCg1iYXNlX3JldmlzaW9uGAIgASgEUgxiYXNlUmV2aXNpb24SFwoHd2FsbF9tcxgDIAEoBFIGd2FsbE1zEkAKEWdyYW50X3Blcm1pc3Npb25zGAQgASgLMhEubWF0cml4a3YudjEuUm9sZUgAUhBncmFudFBlcm1pc3Npb25zEkIKEnJldm9rZV9wZXJtaXNzaW9ucxgFIAEoCzIRLm1hdHJpeGt2LnYxLlJvbGVIAFIRcmV2b2tlUGVybWlzc2lvbnMSOgoLZGVsZXRlX3JvbGUYBiABKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lSABSCmRlbGV0ZVJvbGUSNAoLZ3JhbnRfcm9sZXMYByABKAsyES5tYXRyaXhrdi52MS5Vc2VySABSCmdyYW50Um9sZXMSNgoMcmV2b2tlX3JvbGVzGAggASgLMhEubWF0cml4a3YudjEuVXNlckgAUgtyZXZva2VSb2xlcxI6CgtkZWxldGVfdXNlchgJIAEoCzIXLm1hdHJpeGt2LnYxLlBvbGljeU5hbWVIAFIKZGVsZXRlVXNlchI9CgxjcmVhdGVfdG9rZW4YCiABKAsyGC5tYXRyaXhrdi52MS5Ub2tlblJlY29yZEgAUgtjcmVhdGVUb2tlbhI8CgxkZWxldGVfdG9rZW4YCyABKAsyFy5tYXRyaXhrdi52MS5Qb2xpY3lOYW1lSABSC2RlbGV0ZVRva2VuEjEKBW1lcmdlGAwgASgLMhkubWF0cml4a3YudjEuQWNjZXNzUG9saWN5SABSBW1lcmdlQggKBmNoYW5nZSJkChRDaGFuZ2VQb2xpY3lSZXNwb25zZRIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SMAoFbm9kZXMYAiADKAsyGi5tYXRyaXhrdi52MS5NZW1iZXJBZGRyZXNzUgVub2RlcyI2ChFBdXRoU3RhdHVzUmVxdWVzdBIhCgxtaW5fcmV2aXNpb24YASABKARSC21pblJldmlzaW9uItwBChJBdXRoU3RhdHVzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIhCgxhdXRoX2VuYWJsZWQYAiABKAhSC2F1dGhFbmFibGVkEhkKCHRsc19tb2RlGAMgASgJUgd0bHNNb2RlEiUKDmlzX3VucHJvdGVjdGVkGAQgASgIUg1pc1VucHJvdGVjdGVkEh8KCHJldmlzaW9uGAUgASgESABSCHJldmlzaW9uiAEBEh8KC3Rsc193YXJuaW5nGAYgASgJUgp0bHNXYXJuaW5nQgsKCV9yZXZpc2lvbiqEAQoJRGlza0xldmVsEhoKFkRJU0tfTEVWRUxfVU5TUEVDSUZJRUQQABIUChBESVNLX0xFVkVMX1JPT01ZEAESFgoSRElTS19MRVZFTF9DUk9XREVEEAISEwoPRElTS19MRVZFTF9GVUxMEAMSGAoURElTS19MRVZFTF9FWEhBVVNURUQQBEIYWhZtYXRyaXhrdi92MTttYXRyaXhrdnYxYgZwcm90bzM=',
+  imports: [BACKUP_PROTO, CATALOG_PROTO, KEYSPACE_PROTO, KV_PROTO, READS_PROTO, SHARD_PROTO],
 };

@@ -1,0 +1,109 @@
+// Lists, creates and gives up the shards of keyspaces, on the node that an administrator has
+// called. Prophet does that from cluster version 16 on (ADR 0072), and before it the neighboring
+// shards do (ADR 0060).
+
+import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
+import { CATALOG_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
+import { NO_ID } from '../../../../lib/kernel/ids.ts';
+import { toShard } from '../../../../lib/wire/protobuf/shard-codec.ts';
+import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
+import { NEW_CONF_VERSION, type ShardMeta } from '../../../core/shard/model/shard-meta.ts';
+import type { LocalStore } from '../../../core/store/local-store.ts';
+import type { Transport } from '../../../core/transport/transport.ts';
+import type { AddressBook } from '../../../prophet/client/address-book.ts';
+import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
+import type { CatalogEntry } from '../../../prophet/protocol.ts';
+import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
+import { clockFloor } from '../client/revision-floor.ts';
+import { etcdError, ignoreNotFound } from '../etcd-error.ts';
+import type { CatalogLink } from './catalog-link.ts';
+
+export interface KeyspaceShardsOptions {
+  readonly clock: Clock;
+  readonly router: KeyspaceRouter;
+  readonly prophet: ProphetService;
+  readonly transport: Pick<Transport, 'call'>;
+  readonly addressBook: AddressBook;
+  readonly clusterVersion: () => number;
+  readonly store: Pick<LocalStore, 'storeId'>;
+  readonly catalog: Pick<CatalogLink, 'createReplica'>;
+}
+
+/** Prophet learns of a split with the store's next heartbeat. */
+const POLL_MS = 25;
+
+export class KeyspaceShards {
+  readonly #options: KeyspaceShardsOptions;
+
+  constructor(options: KeyspaceShardsOptions) {
+    this.#options = options;
+  }
+
+  /** In the order of their names. A shard may be vacant. */
+  async list(context: KeyspaceContext): Promise<readonly CatalogEntry[]> {
+    const walked = this.#hasCatalog ? undefined : await this.#walk(context).catch(ignoreNotFound);
+    return walked ?? (await this.#options.prophet.listKeyspaces({}, context.deadline)).keyspaces;
+  }
+
+  /** Gives the keyspace a shard, unless it has one. */
+  async create(context: KeyspaceContext): Promise<void> {
+    const { clock, prophet, addressBook } = this.#options;
+    const { keyspace: name, deadline, signal } = context;
+    if (!this.#hasCatalog && (await this.#split(context))) return;
+    for (;;) {
+      const lost = addressBook.stores.filter(({ address }) => addressBook.isLost(address));
+      const request = { name, lostStoreIds: lost.map(({ id }) => id) };
+      const { shard } = await prophet.placeKeyspace(request, deadline);
+      if (keyspaceOf(shard) === name) return this.#announce(shard, deadline);
+      // The first keyspace ends the native keys, and a shard of an earlier release may be wide.
+      await this.#split(context);
+      await sleep(clock, POLL_MS, signal);
+    }
+  }
+
+  async giveUp(context: KeyspaceContext): Promise<void> {
+    const { clock, prophet } = this.#options;
+    const { keyspace: name, deadline } = context;
+    const { keyspaces } = await prophet.listKeyspaces({}, deadline);
+    const { shardId = NO_ID } = keyspaces.find((one) => one.name === name) ?? {};
+    if (shardId === NO_ID) throw etcdError('keyspaceNotFound', name);
+    await prophet.giveUpKeyspace({ name, shardId, revisionFloor: clockFloor(clock) }, deadline);
+  }
+
+  /** False proves nothing, but a cluster with a catalog then fails the older calls as not found. */
+  get #hasCatalog(): boolean {
+    return this.#options.clusterVersion() >= CATALOG_VERSION;
+  }
+
+  /** Each shard holds the keys up to its own name, so the key after it leads to the next one. */
+  async #walk(context: KeyspaceContext): Promise<readonly CatalogEntry[]> {
+    const entries: CatalogEntry[] = [];
+    for (let keyspace = ''; ; ) {
+      const { name, shardId } = (await this.#options.router.describe({ ...context, keyspace }))
+        .value;
+      if (name === '') return entries;
+      entries.push({ name, shardId });
+      keyspace = `${name}\0`;
+    }
+  }
+
+  /** False if no shard holds the keyspace's key. */
+  async #split(context: KeyspaceContext): Promise<boolean> {
+    const split = this.#options.router.read({ case: 'split', value: true }, 'description', context);
+    return (await split.catch(ignoreNotFound)) !== undefined;
+  }
+
+  /** A store that misses this call learns of the shard from its next heartbeat. */
+  #announce(shard: ShardMeta, deadline: number): void {
+    const { transport, addressBook, store, catalog } = this.#options;
+    if (shard.epoch.confVersion !== NEW_CONF_VERSION) return;
+    const request = { case: 'createReplica', value: { shard: toShard(shard) } } as const;
+    for (const { storeId: toStoreId } of shard.replicas) {
+      const address = addressBook.addressOf(toStoreId);
+      if (toStoreId === store.storeId) catalog.createReplica(shard).catch(ignoreCallFailure);
+      else if (address !== undefined)
+        transport.call(address, { request }, { toStoreId, deadline }).catch(ignoreCallFailure);
+    }
+  }
+}
