@@ -2,6 +2,7 @@
 
 import { AUTH } from './auth.ts';
 import { BACKUPS } from './backups.ts';
+import { CATALOG } from './catalog.ts';
 import { CLIENTS } from './clients.ts';
 import { CONSENSUS } from './consensus.ts';
 import { DISKS } from './disks.ts';
@@ -38,6 +39,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...WATCHES,
   ...MERGES,
   ...KEYSPACES,
+  ...CATALOG,
   ...UPDATES,
   ...READS,
   ...GREEDY_READERS,

@@ -7,6 +7,7 @@ import { COUNTER_PREFIXES } from '../counters/counter-clients.ts';
 import { NOTHING_LOST } from '../faults/fault-plan.ts';
 import type { PlannedFault } from '../faults/faults.ts';
 import { HostileTenant } from '../keyspaces/hostile-tenant.ts';
+import { LostKeyspace } from '../keyspaces/lost-keyspace.ts';
 import { OverloadedTenant } from '../keyspaces/overloaded-tenant.ts';
 import { once, simulateScene } from '../scenario.ts';
 import type { SimulationReport } from '../simulation.ts';
@@ -510,6 +511,20 @@ const SCENARIOS = {
     strikes: THREE.map((node) => [{ type: 'crash', node, downMs: 100 }] as const),
     fromMs: 3_000,
     gapMsMax: 2_000,
+  },
+  /** Two of a keyspace's three nodes fail, and come back after it may have been given up. */
+  'lost-keyspace': {
+    scene: {
+      nodes: [...SIX, 'seven', 'eight'],
+      rolesApart: true,
+      keys: 1,
+      clients: 1,
+      pauseMsMax: 300,
+      actors: [(context) => new LostKeyspace(context)],
+      faultsMs: 50_000,
+    },
+    strikes: [[]],
+    gapMsMax: 50_000,
   },
   /** Leaders crash while a keyspace gets many bursts of small writes. */
   'write-groups': {
