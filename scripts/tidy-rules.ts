@@ -153,6 +153,8 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/core/shard',
     'node/core/store',
     'node/core/routing',
+    'node/core/transport/transport.ts',
+    'node/prophet/protocol.ts',
     'node/prophet/client',
     'node/server',
     'node/server/admin/admin-service.ts',

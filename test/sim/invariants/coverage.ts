@@ -1,6 +1,6 @@
 // The shards at their newest generation cover the key space without gaps or overlaps (lesson 8).
-// Merged shards do not count, and keyspaces may leave gaps before a narrow shard (ADR 0072). This is
-// checked after every write that changes a range.
+// Merged shards do not count, and keyspaces may leave gaps before a narrow shard (ADR 0072). This
+// is checked after every write that changes a range.
 
 import {
   compareBytes,

@@ -1,5 +1,5 @@
-// The shards of keyspaces that Prophet has decided to drop. Its applied state reaches the disk late,
-// so an entry in its log counts.
+// The shards of keyspaces that Prophet has decided to drop. Its applied state reaches the disk
+// late, so an entry in its log counts.
 
 import { tryDecode } from '../../../src/lib/kernel/byte-codec.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';

@@ -1,6 +1,6 @@
-// A keyspace loses its quorum and is given up, while clients keep calling the lost nodes. These come
-// back at any moment, and at first reach only each other. No call that starts after the give-up may
-// reach the old keyspace, and the revisions of the name never go back (ADR 0072).
+// A keyspace loses its quorum and is given up, while clients keep calling the lost nodes. These
+// come back at any moment, and at first reach only each other. No call that starts after the
+// give-up may reach the old keyspace, and the revisions of the name never go back (ADR 0072).
 
 import { GIVE_UP_AFTER_MS, SERVING_LEASE_MS } from '../../../src/lib/api/keyspace/give-up.ts';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';

@@ -7,8 +7,8 @@
 // Leaders are cached separately, with their terms.
 //
 // Invariants: pieces are sorted by start key, do not overlap, and are within their shard's range;
-// the generation of a cached key never decreases, except through `correct` and `remove`; the term of a cached
-// leader never decreases.
+// the generation of a cached key never decreases, except through `correct` and `remove`; the term
+// of a cached leader never decreases.
 
 import { forgetOldest } from '../../../lib/collections/forget-oldest.ts';
 import { RangeList } from '../../../lib/collections/range-list.ts';

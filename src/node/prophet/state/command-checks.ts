@@ -8,8 +8,8 @@ import type { ErrorCode } from '../../../lib/kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
-import type { CatalogState } from '../catalog/catalog-state.ts';
 import { LIMITS } from '../prophet-config.ts';
+import type { CatalogState } from './catalog-state.ts';
 import type { Command } from './commands.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
 

@@ -9,13 +9,13 @@ import { isErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../core/shard/model/shard-meta-codec.ts';
+import type { ChangePolicyRequest, RecoveryDecision, RegisterStoreRequest } from '../protocol.ts';
 import {
   type DroppedShard,
   type KeyspacePlacement,
   readDropped,
   writeDropped,
-} from '../catalog/catalog-state.ts';
-import type { ChangePolicyRequest, RecoveryDecision, RegisterStoreRequest } from '../protocol.ts';
+} from './catalog-state.ts';
 import { readChangeRequest, writeChangeRequest } from './policy-records.ts';
 import type { StoreLifecycle } from './records.ts';
 import {

@@ -19,9 +19,9 @@ import type {
   StateReader,
 } from '../../core/shard/model/state-machine.ts';
 import { CorruptRecordError } from '../../core/storage/checksum.ts';
-import { CatalogState } from '../catalog/catalog-state.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { KnownStore } from '../protocol.ts';
+import { CatalogState } from './catalog-state.ts';
 import {
   type CommandOf,
   checkBootstrap,

@@ -58,7 +58,7 @@ export const RECORD_KINDS = {
   role: 8,
   user: 9,
   token: 10,
-  // This requires cluster version 16, and is defined in catalog/catalog-state.ts.
+  // This requires cluster version 16, and is defined in catalog-state.ts.
   droppedShard: 11,
 } as const;
 

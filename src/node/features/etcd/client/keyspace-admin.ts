@@ -46,15 +46,15 @@ import {
   type KeyspaceSettings as StoredSettings,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
-import type { KeyspaceShards } from '../catalog/keyspace-shards.ts';
-import { surveyKeyspaces } from '../catalog/survey.ts';
 import { EtcdError, etcdError, type Failure, failureOf, ignoreNotFound } from '../etcd-error.ts';
 import { indexBytesMax, KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
+import type { KeyspaceShards } from './keyspace-shards.ts';
 import { rangeRequest } from './ranges.ts';
 import { type RevisionFloorOptions, revisionFloor } from './revision-floor.ts';
+import { surveyKeyspaces } from './survey.ts';
 
 export interface KeyspaceAdminOptions extends VersionGateOptions, RevisionFloorOptions {
   /** Real randomness, because the ids of keyspaces must not repeat. */
@@ -209,7 +209,10 @@ export class KeyspaceAdmin implements KeyspaceService {
     await this.#command(name, { case: 'load', value }, limit);
   }
 
-  async amend({ name, source, keys, ...rest }: RequestOf<'amend'>, limit: WaitLimit): Promise<void> {
+  async amend(
+    { name, source, keys, ...rest }: RequestOf<'amend'>,
+    limit: WaitLimit,
+  ): Promise<void> {
     checkContent({ leases: rest.leases, keys }, 0);
     const leases = rest.leases.map((lease) => ({ ...lease, deadline: 0 }));
     const value = { ...rest, source: checkSource(source), leases, kvs: [...keys] };
@@ -218,7 +221,10 @@ export class KeyspaceAdmin implements KeyspaceService {
     );
   }
 
-  readLoaded({ name, source, lastKey }: RequestOf<'readLoaded'>, limit: WaitLimit): Promise<KeyspacePage> {
+  readLoaded(
+    { name, source, lastKey }: RequestOf<'readLoaded'>,
+    limit: WaitLimit,
+  ): Promise<KeyspacePage> {
     const call = { case: 'loaded', value: { source: checkSource(source), lastKey } } as const;
     return this.#run(name, limit, async (context) => {
       const { header, value } = await this.#gate.run('amend', context, () =>
@@ -422,7 +428,11 @@ function checkContent({ leases, keys }: KeyspaceContent, ttlMin = 1): void {
   }
   if (!keys.every(({ key }) => isWithin(key.length, 1, KEY_BYTES_MAX)))
     throw invalid(`A key must have 1 to ${KEY_BYTES_MAX} bytes`);
-  if (!leases.every(({ id, ttlSeconds }) => id !== 0n && isWithin(ttlSeconds, ttlMin, TTL_SECONDS_MAX)))
+  if (
+    !leases.every(
+      ({ id, ttlSeconds }) => id !== 0n && isWithin(ttlSeconds, ttlMin, TTL_SECONDS_MAX),
+    )
+  )
     throw invalid('A lease needs an id and a valid TTL');
 }
 

@@ -10,7 +10,7 @@ import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import { isFreeBefore } from '../../../lib/kernel/native-range.ts';
 import { NEW_CONF_VERSION, type ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../../core/shard/model/state-machine.ts';
-import { droppedShardKey, open, withChecksum } from '../state/records.ts';
+import { droppedShardKey, open, withChecksum } from './records.ts';
 
 export interface DroppedShard {
   readonly shardId: ShardId;

@@ -14,10 +14,10 @@ import type { Transport } from '../../../core/transport/transport.ts';
 import type { AddressBook } from '../../../prophet/client/address-book.ts';
 import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import type { CatalogEntry } from '../../../prophet/protocol.ts';
-import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
-import { clockFloor } from '../client/revision-floor.ts';
+import type { CatalogLink } from '../catalog/catalog-link.ts';
 import { etcdError, ignoreNotFound } from '../etcd-error.ts';
-import type { CatalogLink } from './catalog-link.ts';
+import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
+import { clockFloor } from './revision-floor.ts';
 
 export interface KeyspaceShardsOptions {
   readonly clock: Clock;
