@@ -31,11 +31,11 @@ const random = new SeededRandom(1);
 
 export async function startBackups(
   { store, wallTime }: { readonly store: MemoryStore; readonly wallTime: number },
-  config: Parameters<typeof startKeyspaces>[0] = {},
+  ...options: Parameters<typeof startKeyspaces>
 ) {
   const notices: string[] = [];
   const progress: Extract<ProgressEvent, { type: 'progress' }>[] = [];
-  const started = await startKeyspaces(config);
+  const started = await startKeyspaces(...options);
   const { cluster } = started;
   const { node, clock } = cluster.member('n4');
   clock.setWall(wallTime - clock.wallNow());

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { defaultBackupName } from '../../../src/lib/backup/default-backup.ts';
 import { manifestObject } from '../../../src/lib/backup/format/object-names.ts';
@@ -96,6 +97,36 @@ test('a backup saves the other keyspaces if one is lost at any step', async () =
   const some = await source.backUpOnly(['typo', 'k']);
   assert.deepEqual([some.backup.keys, some.backup.missingKeyspaces], [1, ['typo']]);
   await assert.rejects(source.backUpOnly(['typo']), { code: 'NOT_FOUND' });
+});
+
+test('a keyspace that has lost its quorum delays neither the snapshot nor the others', async () => {
+  const stores = ['n5', 'n6', 'n7', 'n8', 'n9'];
+  const configOf = (name: string) => ({
+    roles: { isProphet: name < 'n4', isData: stores.includes(name) },
+  });
+  const world = await startBackups({ store, wallTime: TIME }, {}, { nodes: 9, configOf });
+  const names = ['a', 'b', 'c', 'd'];
+  for (const name of names) await world.create(name);
+  await world.cluster.run(10_000);
+  const { admin } = world.cluster.member('n4').node;
+  const shards = await world.cluster.settle(admin.shards({ isLocal: false }, world.limit()));
+  const lostWith = (nodes: readonly string[]) => {
+    const ids = nodes.map((name) => world.cluster.member(name).node.admin.storeId);
+    return shards
+      .filter(({ replicas }) => replicas.filter(({ storeId }) => ids.includes(storeId)).length > 1)
+      .map((shard) => keyspaceOf(shard) ?? 'native');
+  };
+  const pairs = stores.flatMap((a) => stores.filter((b) => a < b).map((b) => [a, b]));
+  const pair = pairs.find((one) => lostWith(one).length > 0 && !lostWith(one).includes('native'));
+  assert.ok(pair, 'Two nodes share only keyspaces');
+  const lost = lostWith(pair);
+  for (const name of pair) world.cluster.kill(name);
+
+  const { backup } = await world.backUp();
+  assert.deepEqual([backup.missingKeyspaces, backup.keyspaces], [lost, names.length - lost.length]);
+  const keyspace = names.find((name) => !lost.includes(name)) ?? '';
+  await world.backUpOnly([keyspace]);
+  assert.equal((await world.restoreOne({ keyspace, replace: true })).outcome, 'restored');
 });
 
 test('a failure of the storage does not count as a missing keyspace', async (t) => {
