@@ -312,6 +312,19 @@ test('a prune deletes the changes before the oldest backup, and verify finds dam
   assert.deepEqual(segmentNames(), []);
 });
 
+test('a follower does not stall at a corrupt segment', async (t) => {
+  const first = await follow(t);
+  await world.put('key', 'first');
+  await first.stop();
+  for (const name of segmentNames())
+    store.objects.set(name, { bytes: utf8('junk'), modifiedAt: 0 });
+  await world.put('key', 'second');
+  const second = await follow(t);
+  await world.put('key', 'third');
+  await second.stop();
+  assert.deepEqual(await pairsAt('latest'), ['key=third']);
+});
+
 test('an interrupted replacement leaves the old content, and resumes', async (t) => {
   const follower = await follow(t);
   for (const key of 'abc') await world.put(key, Buffer.alloc(1_200_000, key));

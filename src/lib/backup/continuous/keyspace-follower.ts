@@ -5,6 +5,7 @@
 import type { ChangeService, KeyspaceHead } from '../../api/keyspace/change-service.ts';
 import { sleep } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { asResult, BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
 import type { Mark } from '../format/manifest-scope.ts';
 import { isContinuous } from '../format/segment.ts';
@@ -148,8 +149,14 @@ export class KeyspaceFollower {
       this.#writer = undefined;
       return false;
     }
-    this.#writer ??= await this.#open(base);
-    const writer = this.#writer;
+    const writer = this.#writer ?? (await this.#open(base).catch(asResult));
+    if (writer instanceof BackupError) {
+      if (writer.reason !== 'corrupt') throw writer;
+      const revisionMin = Math.max(base.revision + 1, lastRevision);
+      this.#restart({ reason: `${writer.object} is corrupt`, revisionMin });
+      return false;
+    }
+    this.#writer = writer;
     const isBehind = (): boolean =>
       writer.position.revision <= lastRevision && !this.#tasks.mark.isFailing;
     let gap = isBehind() ? await this.#read(writer, lastRevision) : undefined;
