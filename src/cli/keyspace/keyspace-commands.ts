@@ -207,7 +207,7 @@ async function runGiveUp(
   await service.giveUp(name, limit());
   if (options.output === 'json') return printJson(terminal, { name, deleted: true });
   terminal.out(`OK, gave up keyspace ${name}\n`);
-  terminal.note(`Restore it with \`mkv restore LOCATION --keyspace ${name}\``);
+  terminal.note(`Restore it with \`mkv restore LOCATION --keyspace ${name} --replace\``);
 }
 
 async function runDiscard(

@@ -1,6 +1,7 @@
 // The volatile state of Prophet's leader for one term. The whole object is discarded when the term
 // ends, so no state leaks from one term into the next.
 
+import { isKeyspaceShard } from '../../lib/api/keyspace/keyspace-name.ts';
 import { forgetOldest } from '../../lib/collections/forget-oldest.ts';
 import { assert, must } from '../../lib/kernel/assert.ts';
 import { type Clock, yieldToEventLoop } from '../../lib/kernel/clock.ts';
@@ -39,6 +40,7 @@ import { RouteTable } from './view/route-table.ts';
 /** The window of the rate limit for new replicas. */
 const MINUTE_SECONDS = 60;
 const IGNORED_MAX = 1000;
+const INITIAL_KEYSPACES_MAX = 32;
 
 export interface LeadershipOptions extends Omit<MemberManagerOptions, 'heartbeats'> {
   readonly term: Term;
@@ -134,8 +136,10 @@ export class Leadership {
   /** Call when a shard's record has changed. A newer report takes precedence. */
   notePersisted(shardId: ShardId): void {
     const { shards, catalog } = this.#machine.state;
-    const shard = shards.get(shardId);
-    if (catalog.isDropped(shardId)) this.#routes.remove(shardId);
+    // A recovery can write the record of a dropped shard again. Housekeeping deletes it.
+    const isDropped = catalog.isDropped(shardId);
+    const shard = isDropped ? undefined : shards.get(shardId);
+    if (isDropped) this.#routes.remove(shardId);
     if (shard === undefined || this.#isMerged(shard)) this.heartbeats.forget(shardId);
     else this.#insert(shard);
     this.#view.invalidate(shardId);
@@ -255,7 +259,10 @@ export class Leadership {
    * whose leader reports the store's replica as down.
    */
   initialShardsFor(storeId: StoreId): readonly ShardMeta[] {
-    return [...this.#machine.initialShards()].filter((shard) => this.#isMissed(shard, storeId));
+    const missed = [...this.#machine.initialShards()].filter((one) => this.#isMissed(one, storeId));
+    // To a new leader, all keyspaces look missed, and each has 8 KiB. The newest come last.
+    const keyspaces = missed.filter(isKeyspaceShard).slice(-INITIAL_KEYSPACES_MAX);
+    return [...missed.filter((shard) => !isKeyspaceShard(shard)), ...keyspaces];
   }
 
   #isMissed(shard: ShardMeta, storeId: StoreId): boolean {

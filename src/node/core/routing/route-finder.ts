@@ -1,12 +1,12 @@
 // Finds the shard of a key, first among the local replicas and in the cache, and then through
-// Prophet, with one lookup in flight at a time. Once a route is cached, the data path does not need
+// Prophet, with one lookup and one refresh in flight. Once a route is cached, the data path needs no
 // Prophet (lesson 21), because the hints in rejections keep the route current (lesson 10).
 
 import { EMPTY, keyAfter, rangeContains, unsharedRange } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError, type RouteHint } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../lib/kernel/ids.ts';
-import { isFreeBefore } from '../../../lib/kernel/native-range.ts';
+import { isFreeBefore, isReserved } from '../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { replicaById, type ShardMeta } from '../shard/model/shard-meta.ts';
@@ -24,10 +24,15 @@ export interface RouteFinderOptions {
   readonly prophet: Pick<ProphetService, 'routes'>;
 }
 
+const PREFETCH_EVERY_MS = 10_000;
+
 export class RouteFinder {
   readonly #options: RouteFinderOptions;
   /** The Prophet lookup in flight. Never rejects. */
   #lookup: Promise<void> | undefined;
+  /** Apart from the lookups, which calls on absent keyspaces can keep in flight forever. */
+  #isRefreshing = false;
+  #prefetchedAt = Number.NEGATIVE_INFINITY;
 
   constructor(options: RouteFinderOptions) {
     this.#options = options;
@@ -64,8 +69,11 @@ export class RouteFinder {
 
   /** Refreshes the route in the background, after every store has rejected a request. */
   refresh(key: Uint8Array): void {
-    if (this.#lookup !== undefined) return;
-    this.#track(this.#fetch(key, Number.POSITIVE_INFINITY));
+    if (this.#isRefreshing) return;
+    this.#isRefreshing = true;
+    void this.#settled(this.#fetch(key, Number.POSITIVE_INFINITY)).then(() => {
+      this.#isRefreshing = false;
+    });
   }
 
   /** Applies the routing hint of a rejection. Returns true if the cache changed. */
@@ -105,7 +113,10 @@ export class RouteFinder {
 
   async #lookUp(key: Uint8Array, deadline: number): Promise<ShardMeta> {
     const response = this.#fetch(key, deadline);
-    this.#track(response);
+    // Other requests wait for this lookup instead of starting their own.
+    this.#lookup = this.#settled(response).then(() => {
+      this.#lookup = undefined;
+    });
     const { isFree } = await response;
     const found = this.known(key);
     if (found !== undefined) return found;
@@ -119,7 +130,7 @@ export class RouteFinder {
   async #fetch(key: Uint8Array, latest: number): Promise<{ readonly isFree: boolean }> {
     const { clock, prophet, cache, limits } = this.#options;
     const deadline = Math.min(latest, clock.now() + limits.lookupTimeoutMs);
-    const request = { start: key, end: EMPTY, limit: limits.routesPerLookup };
+    const request = { start: key, end: EMPTY, limit: this.#limitAt(key) };
     const { routes } = await prophet.routes(request, deadline);
     for (const { shard, leader } of routes) {
       cache.insert(shard);
@@ -130,18 +141,19 @@ export class RouteFinder {
     return { isFree };
   }
 
-  /**
-   * Lets other requests wait for this lookup instead of starting their own. Only the request that
-   * started it receives its error.
-   */
-  #track(response: Promise<unknown>): void {
-    const forget = (): void => {
-      this.#lookup = undefined;
-    };
-    this.#lookup = response.then(forget, (error: unknown) => {
-      forget();
-      const { log } = this.#options.observer;
-      log.debug({ error }, 'Failed to fetch routes from Prophet');
+  /** The route of a keyspace has 8 KiB, and each call on an absent one looks it up again. */
+  #limitAt(key: Uint8Array): number {
+    const { clock, limits } = this.#options;
+    if (!isReserved(key)) return limits.routesPerLookup;
+    if (clock.now() - this.#prefetchedAt < PREFETCH_EVERY_MS) return 1;
+    this.#prefetchedAt = clock.now();
+    return limits.routesPerLookup;
+  }
+
+  /** Only the request that started a lookup receives its error. */
+  #settled(response: Promise<unknown>): Promise<unknown> {
+    return response.catch((error: unknown) => {
+      this.#options.observer.log.debug({ error }, 'Failed to fetch routes from Prophet');
     });
   }
 }

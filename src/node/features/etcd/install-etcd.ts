@@ -87,7 +87,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   // The member id is the store id. A node without a store still needs one that is not 0.
   const memberId = (): bigint => BigInt(store.storeId) || 1n << 62n;
   const router = new KeyspaceRouter({ ...options, memberId, usage, addresses });
-  const leaders = new LeaderMonitor({ clock, router, store, kind, memberId, addresses });
+  const leaders = new LeaderMonitor({ clock, router, store, kind, memberId, addresses, catalog });
   const ports = new EtcdPorts(options);
   const shards = new KeyspaceShards({ ...options, router, catalog });
   const keyspaces = new KeyspaceAdmin({ ...options, router, shards });

@@ -43,7 +43,8 @@ export interface CatalogLeaderOptions {
 
 export class CatalogLeader {
   readonly #options: CatalogLeaderOptions;
-  readonly #startedAt: number;
+  /** The first call of this term. Stores report nothing before the cluster version is raised. */
+  #startedAt: number | undefined;
   /** When a replica of each shard last reported a leader. */
   readonly #ledAt = new Map<ShardId, number>();
   /** The highest revision that a replica of each shard has reported. */
@@ -53,7 +54,6 @@ export class CatalogLeader {
 
   constructor(options: CatalogLeaderOptions) {
     this.#options = options;
-    this.#startedAt = options.clock.now();
   }
 
   list(): protocol.ListKeyspacesResponse {
@@ -93,14 +93,16 @@ export class CatalogLeader {
     if (shard === undefined && machine.state.catalog.isDropped(shardId)) return {};
     if (shard === undefined || keyspaceOf(shard) !== name)
       throw new MatrixError('NOT_FOUND', `Shard ${shardId} does not hold keyspace ${name}`);
+    this.#startedAt ??= clock.now();
     const leaderlessMs = clock.now() - (this.#ledAt.get(shardId) ?? this.#startedAt);
     if (leaderlessMs < GIVE_UP_AFTER_MS) {
       const leftSeconds = Math.ceil((GIVE_UP_AFTER_MS - leaderlessMs) / 1000);
       const text = `Keyspace ${name} may still have a quorum: it must be without a leader for ${formatDuration(GIVE_UP_AFTER_MS)}. If it is lost, try again in ${leftSeconds} s; otherwise delete it with \`mkv keyspace delete ${name}\``;
       throw new MatrixError('PRECONDITION_FAILED', text);
     }
-    const revision = aboveLostRevisions({ revision: this.#revisions.get(shardId) ?? 0, floor });
-    this.#dropping.set(shardId, revision);
+    const last = machine.state.catalog.lastRevisionOf(name) ?? 0;
+    const revision = Math.max(last, this.#revisions.get(shardId) ?? 0);
+    this.#dropping.set(shardId, aboveLostRevisions({ revision, floor }));
     await this.#drop(shardId, deadline);
     observer.log.warn({ keyspace: name, shard: shardId }, 'Keyspace was given up');
     events.givenUp(name, shardId);
@@ -114,6 +116,7 @@ export class CatalogLeader {
   ): Promise<protocol.ReportKeyspacesResponse> {
     const { clock, machine } = this.#options;
     const isDropped = (id: ShardId): boolean => machine.state.catalog.isDropped(id);
+    this.#startedAt ??= clock.now();
     const live = replicas.filter(({ shardId }) => !isDropped(shardId));
     for (const { shardId, hasLeader, revision, isRetired } of live) {
       if (hasLeader) this.#ledAt.set(shardId, clock.now());

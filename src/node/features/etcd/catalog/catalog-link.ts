@@ -145,7 +145,8 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
       shardId: replica.shardId,
       generation: replica.meta.epoch.generation,
       hasLeader: replica.leader !== NO_ID,
-      revision: state?.revision ?? 0,
+      // A lost quorum may have switched to the replacement.
+      revision: Math.max(state?.revision ?? 0, state?.spare?.revision ?? 0),
       isRetired: state?.isRetired ?? false,
     };
   }

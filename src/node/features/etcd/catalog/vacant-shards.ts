@@ -17,7 +17,7 @@ export interface VacantShardsOptions extends StoreContext {
   readonly onRetired: () => void;
 }
 
-/** Longer than a call is retried, because the shard's sessions detect the duplicates. */
+/** Longer than a call is retried by default, because the shard's sessions detect duplicates. */
 const VACANT_MS = 15_000;
 const CHECK_EVERY_MS = 2500;
 

@@ -5,13 +5,14 @@ import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
-import { NO_ID } from '../../../../lib/kernel/ids.ts';
+import { NO_ID, type ReplicaId } from '../../../../lib/kernel/ids.ts';
 import type { KeyspaceDescription } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { replicaById } from '../../../core/shard/model/shard-meta.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import type { Store } from '../../../core/store/store.ts';
 import { waitAtMost } from '../../../server/failure.ts';
+import type { CatalogLink } from '../catalog/catalog-link.ts';
 import { EtcdError } from '../etcd-error.ts';
 import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
@@ -23,6 +24,7 @@ export interface LeaderMonitorOptions {
   readonly store: Pick<Store, 'routeAt' | 'replica'>;
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly addresses: KeyspaceAddresses;
+  readonly catalog: Pick<CatalogLink, 'mayServe'>;
   readonly memberId: () => bigint;
 }
 
@@ -112,7 +114,7 @@ export class LeaderMonitor {
         state: { ...state },
         sizeBytes: revisions.charged.sizeBytes,
         keys: revisions.keys,
-        leaderStoreId: replicaById(meta, replica.leader)?.storeId ?? NO_ID,
+        leaderStoreId: replicaById(meta, this.#leaderOf(replica))?.storeId ?? NO_ID,
         appliedIndex: replica.status().commit,
         isFull,
       },
@@ -183,7 +185,13 @@ export class LeaderMonitor {
   }
 
   #isLedLocally(keyspace: string): boolean {
-    return (this.#replicaOf(keyspace)?.leader ?? NO_ID) !== NO_ID;
+    const replica = this.#replicaOf(keyspace);
+    return replica !== undefined && this.#leaderOf(replica) !== NO_ID;
+  }
+
+  /** The leader of a keyspace that may have been given up does not count. */
+  #leaderOf(replica: Replica): ReplicaId {
+    return this.#options.catalog.mayServe(replica) ? replica.leader : NO_ID;
   }
 
   #leaderlessMs(keyspace: string): number {

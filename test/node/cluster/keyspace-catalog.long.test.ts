@@ -7,7 +7,7 @@ import { GIVE_UP_AFTER_MS } from '../../../src/lib/api/keyspace/give-up.ts';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { isNarrow, isReserved } from '../../../src/lib/kernel/native-range.ts';
-import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { KV, Maintenance } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 const PROPHETS = ['n1', 'n2', 'n3'];
@@ -112,6 +112,7 @@ test('the returning replicas of a keyspace that was given up serve nothing, and 
     await assert.rejects(pairs(target));
     await assert.rejects(call(KV.methods.range, { key: utf8('a') }, target));
     await assert.rejects(put('a', 'lost', target));
+    assert.equal((await call(Maintenance.methods.status, {}, target)).leader, 0n);
   }
   cluster.isCut = () => false;
   await cluster.run(5000);
@@ -209,4 +210,43 @@ test('an upgrade narrows the shards of keyspaces, and reclaims those of deleted 
   assert.ok(reserved.every(isNarrow));
   assert.deepEqual(await pairs({ keyspace: 'f' }), ['k=f']);
   assert.ok((await create('d')).revision > 2);
+});
+
+test('a keyspace is not given up before its stores have had time to report it', async () => {
+  const version = { supportedVersion: 15 };
+  const { cluster, create, giveUp } = await start(version);
+  await create('k');
+  version.supportedVersion = 16;
+  for (const name of [...PROPHETS, 'n4', ...STORES.slice(1)]) await cluster.restart(name);
+  await cluster.run(GIVE_UP_AFTER_MS);
+  await cluster.restart('n5');
+  for (let round = 0; round < 10; round += 1) {
+    await assert.rejects(giveUp('k'), /may still have a quorum|needs cluster version/);
+    await cluster.run(200);
+  }
+});
+
+test('calls on an absent keyspace do not keep a node from finding a restored one', async () => {
+  const { cluster, create, put, pairs, begin, nodesOf, kill, admin } = await start();
+  await create('k');
+  await cluster.run(6000);
+  await put('a', 'old');
+  const lost = await nodesOf('k');
+  const node = STORES.find((name) => !lost.includes(name)) ?? '';
+  kill(lost);
+  await cluster.run(GIVE_UP_AFTER_MS + 5000);
+  await admin((all, limit) => all.giveUp('k', limit), node);
+  await admin((all, limit) => all.create({ name: 'k' }, limit), node);
+  let isOver = false;
+  const flood = async () => {
+    while (!isOver) await begin(KV.methods.range, ALL, { keyspace: 'z' }).catch(() => {});
+  };
+  const floods = Promise.all([flood(), flood()]);
+  await cluster.run(50);
+  try {
+    assert.deepEqual(await pairs({ timeoutMs: 3000 }), []);
+  } finally {
+    isOver = true;
+    await cluster.settle(floods);
+  }
 });
