@@ -28,6 +28,11 @@ test('each mode has its own default duration and data size', () => {
   assert.deepEqual(parse('--shards', '5000').shards, { shards: 5_000, seconds: 30 });
 });
 
+test('--move has its own defaults, and takes the size from --data', () => {
+  assert.deepEqual(parse('--move').move, { dataBytes: 2 ** 30, seconds: 30 });
+  assert.equal(parse('--move', '--data', '10MB').move.dataBytes, 1e7);
+});
+
 test('--tenants has its own defaults, and takes the number of tenants from --size', () => {
   assert.deepEqual(parse('--tenants').tenants, {
     tenants: 30,

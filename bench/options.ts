@@ -13,6 +13,7 @@ import {
 } from './modes/compare/workloads.ts';
 import type { GrowthPlan } from './modes/grow/growth.ts';
 import type { KeyspacesPlan } from './modes/keyspaces/keyspace-run.ts';
+import type { MovePlan } from './modes/move/move-run.ts';
 import { type ClusterSize, PROPHET_SIZES } from './modes/prophet/prophet-load.ts';
 import type { QueuePlan } from './modes/queue/queue-run.ts';
 import type { RecoveryPlan } from './modes/recover/recovery.ts';
@@ -40,6 +41,7 @@ export interface BenchOptions {
   readonly queue: QueuePlan;
   readonly keyspaces: KeyspacesPlan;
   readonly tenants: TenantsPlan;
+  readonly move: MovePlan;
   readonly scaleOut: ScaleOutPlan;
   readonly scenarios: ScenariosPlan;
 }
@@ -61,6 +63,7 @@ const SPECIAL_MODES = [
   'counter',
   'keyspaces',
   'tenants',
+  'move',
   'kubernetes',
   'scale-out',
   'adapt',
@@ -76,6 +79,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   counter: { seconds: '5' },
   keyspaces: { data: '1GiB' },
   tenants: { seconds: '30', keys: '90000' },
+  move: { seconds: '30', data: '1GiB' },
   kubernetes: { keys: '300', clients: '1,16' },
   'scale-out': { seconds: '2' },
   adapt: { seconds: '10' },
@@ -121,6 +125,8 @@ Use an idle machine: check the load average that the benchmark prints first.
                                               restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
   npm run bench -- --tenants [--size N]       30 (or N) idle control planes as keyspaces of one cluster, and as one etcd each; and a
                                               quiet tenant beside one that saturates its keyspace. Needs Go and Linux. About 20 minutes
+  npm run bench -- --move [--data SIZE]       time and memory of live moves, a snapshot and backups of a keyspace of 1GiB and of a tenth
+                                              of it, and the p99 of a quiet neighbor. Needs Go, Linux, and ten times the data on disk
   npm run bench -- --kubernetes [options]     CPU time of a keyspace and of etcd under a real kube-apiserver, whose 1 and 16 --clients
                                               write, list and watch 300 ConfigMaps (--keys). Needs Go, Linux and .ci/install's kube
   npm run bench -- --scale-out                CPU time per get and put at the busiest of 3, 6 and 12 nodes, and the capacity that
@@ -139,7 +145,7 @@ Use an idle machine: check the load average that the benchmark prints first.
   --clients NUMBERS   concurrent clients, each with one operation in flight (default 1,64,256)
   --keys N            number of keys (default 10000; 90000 for the saturating tenant of --tenants)
   --seconds N         duration of each measurement, excluding warm-up (default 1.5; 2 with --scale-out, 5 with --grow and
-                      --counter, 30 with --shards and --tenants). The phases of --adapt are multiples of it (default 10)
+                      --counter, 30 with --shards, --tenants and --move). The phases of --adapt are multiples of it (default 10)
   --data SIZE         data size for --recover (default 1GB) and --backup (500MB); a list for --grow, such as 100MB,1GB
   --rounds N          number of repetitions; the median is reported (default 3)
   --quick             default to one round, values of 128 B and 100MB of data; with --prophet, only 1000 shards
@@ -191,6 +197,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     queue: { liveBytes: Math.max(...sizes), passes: values.quick ? 5 : 100 },
     keyspaces: { rounds, dataBytes: Math.max(...sizes) },
     tenants: { tenants: readTenants(values, mode), keys: grid.keys, rounds, seconds },
+    move: { dataBytes: Math.max(...sizes), seconds },
     scaleOut: { sizes: values.quick ? [3, 6] : [3, 6, 12], keys: grid.keys, rounds, seconds },
     scenarios: {
       scenarios: readScenarios(values, { shards, seconds }),
@@ -243,7 +250,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --tenants, --kubernetes, --scale-out, --adapt and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --tenants, --move, --kubernetes, --scale-out, --adapt and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -311,6 +318,7 @@ function parse(argv: readonly string[]) {
       prophet: { type: 'boolean', default: false },
       keyspaces: { type: 'boolean', default: false },
       tenants: { type: 'boolean', default: false },
+      move: { type: 'boolean', default: false },
       kubernetes: { type: 'boolean', default: false },
       'scale-out': { type: 'boolean', default: false },
       adapt: { type: 'boolean', default: false },

@@ -20,6 +20,8 @@ import { formatGrowth } from './grow/growth-table.ts';
 import { measureKeyspaces } from './keyspaces/keyspace-run.ts';
 import { formatKeyspaces } from './keyspaces/keyspace-table.ts';
 import { findKube, formatKubernetes, measureKubernetes } from './kubernetes/kubernetes-run.ts';
+import { measureMoves } from './move/move-run.ts';
+import { formatMoves } from './move/move-table.ts';
 import { measureProphet } from './prophet/prophet-load.ts';
 import { formatProphetLoads } from './prophet/prophet-table.ts';
 import { measureQueue } from './queue/queue-run.ts';
@@ -86,6 +88,10 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
         const tenants = await measureTenants(options.tenants, { etcd, stop });
         return findingsOf(formatTenants(options.tenants, tenants), { tenants }, [MATRIXKV, etcd]);
       });
+    case 'move': {
+      const moves = await measureMoves(options.move, stop);
+      return findingsOf(formatMoves(moves), { moves });
+    }
     case 'kubernetes': {
       const kube = findKube();
       return await withEtcd({ stop }, async (etcd) => {

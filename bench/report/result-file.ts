@@ -8,6 +8,7 @@ import type { CounterRound } from '../modes/counter/counter-run.ts';
 import type { GrowthStage } from '../modes/grow/growth.ts';
 import type { KeyspaceCosts } from '../modes/keyspaces/keyspace-run.ts';
 import type { KubernetesRound } from '../modes/kubernetes/kubernetes-run.ts';
+import type { MoveCosts } from '../modes/move/move-run.ts';
 import type { ProphetLoad } from '../modes/prophet/prophet-load.ts';
 import type { QueueStage } from '../modes/queue/queue-run.ts';
 import type { Recovery } from '../modes/recover/recovery.ts';
@@ -35,6 +36,7 @@ export interface Result {
   readonly counter?: readonly CounterRound[];
   readonly keyspaces?: KeyspaceCosts;
   readonly tenants?: TenantCosts;
+  readonly moves?: MoveCosts;
   readonly kubernetes?: readonly KubernetesRound[];
   readonly slices?: readonly Slice[];
   readonly adaptation?: Adaptation;
