@@ -199,6 +199,28 @@ test('leases that expire do not count as writes', async () => {
   assert.ok(leases > 0 && leases < 12, `${leases} leases`);
 });
 
+test('a keyspace ignores an amendment that comes late, and rejects one after a gap', async () => {
+  await run(prepare('from'));
+  const load = { name: 'target', source: 'the test' };
+  await run(keyspaces.create({ name: 'target', from: { ...load, revision: 1 } }, limit()));
+  const amend = (sequence: number, version: number) => {
+    const numbers = { createRevision: 1, modRevision: 100 * sequence, version };
+    const keys = [{ key: utf8('k'), value: utf8(''), lease: 0n, ...numbers }];
+    const revision = numbers.modRevision;
+    return run(keyspaces.amend({ ...load, sequence, revision, keys, leases: [] }, limit()));
+  };
+  const read = (source = load.source) =>
+    run(keyspaces.readLoaded({ ...load, source, lastKey: utf8('') }, limit()));
+  await amend(1, 1);
+  await amend(2, 0);
+  await amend(1, 1);
+  assert.deepEqual((await read()).keys, []);
+  await assert.rejects(amend(4, 1), /has lost an earlier part/);
+  await assert.rejects(read('another'), /not loading from this source/);
+  await run(keyspaces.open(load, limit()));
+  await assert.rejects(amend(3, 1), /not loading from this source/);
+});
+
 test('a move stops if its source goes back', async () => {
   await run(prepare('from'));
   let isRestored = false;
