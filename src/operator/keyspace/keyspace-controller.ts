@@ -112,6 +112,17 @@ async function provide(cluster: World | undefined, context: Context): Promise<Fi
   context.full = fullConditionOf(world);
   const { actions, problem } = planKeyspace(world);
   for (const action of actions) await execute(action, { cluster, context });
+  // The Secret appears after the keyspace, so clients may have used one that is now gone.
+  if (world.secret !== undefined && actions.some(({ type }) => type === 'create')) {
+    const message =
+      'the keyspace was missing, and is now empty: to get its data back, apply a MatrixKVRestore with replace';
+    context.events.record({
+      about: resource,
+      type: 'Warning',
+      reason: 'KeyspaceRecreated',
+      message,
+    });
+  }
   const oversized = describeOversizedKey(world);
   const message = `clients can connect with Secret ${objectName(resource)}`;
   return problem ?? yes('Available', oversized ? `${message}, but ${oversized}` : message);
