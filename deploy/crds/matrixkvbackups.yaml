@@ -26,6 +26,7 @@ spec:
       additionalPrinterColumns:
         - {name: Cluster, type: string, jsonPath: .spec.cluster}
         - {name: Schedule, type: string, jsonPath: .spec.schedule}
+        - {name: Keyspace, type: string, jsonPath: .spec.keyspace, priority: 1}
         - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
         - {name: Stale, type: string, jsonPath: '.status.conditions[?(@.type=="Stale")].status'}
         - {name: Last backup, type: date, jsonPath: .status.lastBackup.takenAt}
@@ -36,7 +37,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A schedule of backups of a MatrixKVCluster. Deleting it deletes no backup.
+          description: Scheduled or continuous backups of a MatrixKVCluster, or of one keyspace. Deleting it deletes no backup.
           required: [spec]
           x-kubernetes-validations:
             # The CronJob is NAME-backup, and its name may have 52 characters.
@@ -52,7 +53,15 @@ spec:
             spec:
               type: object
               description: What to back up, where to, and when.
-              required: [cluster, destination, schedule]
+              required: [cluster, destination]
+              x-kubernetes-validations:
+                - rule: has(self.schedule) != has(self.continuous)
+                  message: 'must have either schedule or continuous'
+                - rule: has(self.continuous) == has(oldSelf.continuous)
+                  message: 'cannot change between schedule and continuous: create another MatrixKVBackup'
+                - rule: has(self.keyspace) == has(oldSelf.keyspace) && (!has(self.keyspace) || self.keyspace == oldSelf.keyspace)
+                  fieldPath: .keyspace
+                  message: 'is immutable: create another MatrixKVBackup'
               properties:
                 cluster:
                   type: string
@@ -61,6 +70,25 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: 'must be the name of a MatrixKVCluster in the same namespace'
+                keyspace:
+                  type: string
+                  maxLength: 58
+                  description: The only MatrixKVKeyspace to back up. The pod then uses its certificate instead of an administrator's. Immutable.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: 'must be the name of a MatrixKVKeyspace in the same namespace'
+                continuous:
+                  type: object
+                  description: Saves every change of the keyspace, or of all keyspaces, for a restore to any moment. It covers neither native keys nor users. Use it instead of schedule.
+                  properties:
+                    fullEvery:
+                      type: string
+                      maxLength: 16
+                      default: 24h
+                      description: How often each keyspace gets a full backup, which keep counts.
+                      x-kubernetes-validations:
+                        - rule: self.matches('^([0-9]+(s|m|h))+$') && duration(self) >= duration('1m')
+                          message: 'must be a duration of at least 1m, such as 6h'
                 destination:
                   type: object
                   description: Where the backups are stored.
@@ -194,7 +222,7 @@ spec:
                     # The conversion fails for a zone that the API server does not know.
                     - rule: self.matches('^[A-Z][-+_/A-Za-z0-9]*$') && self != 'Local' && timestamp('2026-01-01T00:00:00Z').getHours(self) >= 0
                       message: 'must be a name from the tz database, such as Europe/Berlin'
-                suspend: {type: boolean, default: false, description: Starts no more scheduled backups. A running one continues.}
+                suspend: {type: boolean, default: false, description: 'Starts no more scheduled backups, but lets a running one finish. Stops a continuous backup.'}
                 keep:
                   type: integer
                   minimum: 1
@@ -212,7 +240,7 @@ spec:
                   type: string
                   maxLength: 16
                   default: 6h
-                  description: How long a run may take, including its retries. A run that hangs blocks later ones for this long.
+                  description: How long a scheduled run may take, including its retries. A run that hangs blocks later ones for this long.
                   x-kubernetes-validations:
                     - rule: self.matches('^([0-9]+(s|m|h))+$') && duration(self) >= duration('1s')
                       message: 'must be a duration such as 30m or 6h'
@@ -286,6 +314,8 @@ spec:
                     takenAt: {type: string, format: date-time, description: The moment whose data the backup holds.}
                     keys: {type: integer, format: int64, description: The number of keys.}
                     sizeBytes: {type: integer, format: int64, description: The size of the backup.}
+                    incomplete: {type: boolean, description: The backup lacks keyspaces that could not be read.}
+                    missingKeyspaces: {type: array, maxItems: 10, items: {type: string, maxLength: 253}, description: The first ten of them.}
                 lastFailure:
                   type: object
                   description: The most recent failure. It stays after a later success.
@@ -304,7 +334,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Stale, or Stalled after a failure.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Stale, Stalled after a failure, or Incomplete while the last backup lacks keyspaces.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

@@ -25,6 +25,7 @@ spec:
         status: {}
       additionalPrinterColumns:
         - {name: Cluster, type: string, jsonPath: .spec.cluster}
+        - {name: Keyspace, type: string, jsonPath: .spec.keyspace, priority: 1}
         - {name: Phase, type: string, jsonPath: .status.phase}
         - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Complete")].reason'}
         - {name: Backup, type: string, jsonPath: .status.restored.name}
@@ -33,7 +34,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: One restore of a backup into a new MatrixKVCluster. Deleting it deletes no data.
+          description: One restore of a backup into a new MatrixKVCluster, or of one keyspace into a running one. Deleting it deletes no data.
           required: [spec]
           x-kubernetes-validations:
             # The Job is NAME-restore, and its name may have 63 characters.
@@ -41,7 +42,7 @@ spec:
               message: 'metadata.name must have at most 55 characters from a-z, 0-9 and -'
             - rule: self.spec == oldSelf.spec || !has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase != 'Completed'
               fieldPath: .spec
-              message: 'is immutable once the restore has completed: to restore another backup, create a new cluster and a new MatrixKVRestore'
+              message: 'is immutable once the restore has completed: to restore again, create a new MatrixKVRestore'
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -50,11 +51,18 @@ spec:
               type: object
               description: What to restore, and into which cluster. A change replaces the Job, also after a failure. Immutable once the restore has completed.
               required: [cluster, source]
+              x-kubernetes-validations:
+                - rule: has(self.keyspace) || !(has(self.__as__) || has(self.replace) || has(self.at) || has(self.atRevision))
+                  message: 'must have keyspace to use as, replace, at or atRevision'
+                - rule: '!has(self.at) || !has(self.atRevision)'
+                  message: 'must not have both at and atRevision'
+                - rule: '!has(self.keyspace) || !(has(self.versionsAbove) || self.skipUsers)'
+                  message: 'must not have versionsAbove or skipUsers with keyspace, because they apply only to a cluster'
               properties:
                 cluster:
                   type: string
                   maxLength: 40
-                  description: The MatrixKVCluster to fill. It must never have been written to.
+                  description: The MatrixKVCluster to fill. Without keyspace, it must never have been written to.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: 'must be the name of a MatrixKVCluster in the same namespace'
@@ -162,6 +170,35 @@ spec:
                       x-kubernetes-validations:
                         - rule: self.matches('^[-._a-zA-Z0-9]+$')
                           message: 'must be the name of an entry of the Secret, not its value'
+                keyspace:
+                  type: string
+                  maxLength: 58
+                  description: Restores only this keyspace of the backup, while the cluster serves.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: 'must be the name of a keyspace'
+                as:
+                  type: string
+                  maxLength: 58
+                  description: Restores the keyspace under this name instead of its own.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: 'must be the name of a keyspace'
+                # No default, because that would change the spec of existing resources, and replace their Jobs.
+                replace: {type: boolean, description: 'Replaces the content of the keyspace if it exists. Its settings, Service and certificates stay.'}
+                at:
+                  type: string
+                  maxLength: 40
+                  description: Returns the keyspace to this time, such as "2027-01-03T12:30:00Z", or to latest. It needs a continuous backup.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^(latest|[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2}))$')
+                      message: 'must be a time with its zone, such as "2027-01-03T12:30:00Z", or latest'
+                atRevision:
+                  type: integer
+                  format: int64
+                  minimum: 1
+                  maximum: 9007199254740991
+                  description: Returns the keyspace to this revision, which is a resourceVersion of Kubernetes. It needs a continuous backup.
                 versionsAbove:
                   type: integer
                   format: int64
@@ -241,6 +278,7 @@ spec:
                     takenAt: {type: string, format: date-time, description: The moment whose data the backup holds.}
                     keys: {type: integer, format: int64, description: The number of keys.}
                     sizeBytes: {type: integer, format: int64, description: The size of the backup.}
+                    revision: {type: integer, format: int64, description: The revision to which the keyspace was restored.}
                 lastFailure:
                   type: object
                   description: The most recent failure. It stays after a later success.

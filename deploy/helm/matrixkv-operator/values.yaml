@@ -75,7 +75,7 @@ networkPolicy:
   metricsFrom: []
 
 monitoring:
-  # Whether to create PodMonitors for the operator and its clusters: Auto, Always or Never. Auto creates
+  # Whether to create PodMonitors for the operator, clusters and backups: Auto, Always or Never. Auto creates
   # them if their CRD is installed. Otherwise, scrape by the pods' prometheus.io annotations.
   # A cluster with spec.tls gets its own PodMonitor from the operator, with the same labels and interval.
   podMonitors: Auto

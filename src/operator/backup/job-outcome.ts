@@ -4,7 +4,7 @@
 import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
 import { type JsonObject, parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 import { isControlledBy } from '../cluster/ownership.ts';
-import { count, text } from '../cluster/spec-fields.ts';
+import { count, list, text } from '../cluster/spec-fields.ts';
 import type { Condition, ContainerState, Job, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { MKV_CONTAINER } from './mkv-pod.ts';
@@ -18,6 +18,9 @@ export type JobOutcome =
 
 type Cause = Omit<Failure, 'job'>;
 
+/** mkv has written a backup that lacks keyspaces. */
+export const INCOMPLETE_EXIT_CODE = 11;
+
 /** Until then a pod may be waiting for its image, a volume or a new Node. */
 const START_MS = 120_000;
 const MESSAGE_LENGTH_MAX = 2_000;
@@ -25,12 +28,8 @@ const MESSAGE_LENGTH_MAX = 2_000;
 export function outcomeOf(job: Job, world: TransferWorld): JobOutcome {
   const { name } = job.metadata;
   const pods = world.pods.filter((pod) => isControlledBy(pod, job));
-  const complete = holding(job, 'Complete');
-  if (complete !== undefined) {
-    const exit = pods.map((pod) => stateOf(pod)?.terminated).find((one) => one?.exitCode === 0);
-    const completedAt = complete.lastTransitionTime ?? createdAt(job);
-    return { state: 'succeeded', success: { job: name, completedAt, ...backupIn(exit?.message) } };
-  }
+  const success = successOf(job, pods);
+  if (success !== undefined) return { state: 'succeeded', success };
   const causes = pods.flatMap((pod) => causeOf(pod, world.now) ?? []);
   const previous = world.resource.status?.lastFailure;
   // A Job deletes its pods at the deadline, so only the status may still know the cause.
@@ -49,6 +48,22 @@ export function outcomeOf(job: Job, world: TransferWorld): JobOutcome {
   if (known?.reason === reason) return { state: 'failed', failure: known };
   const explained = cause === undefined ? message : `${message}; ${cause.message}`;
   return { state: 'failed', failure: { job: name, time, reason, message: explained } };
+}
+
+/** The only rule of the failure policy ends the Job of an incomplete backup. */
+function successOf(job: Job, pods: readonly Pod[]): Success | undefined {
+  const failed = failedCondition(job);
+  const incomplete = failed?.reason === 'PodFailurePolicy';
+  const end = incomplete ? failed : holding(job, 'Complete');
+  if (end === undefined) return undefined;
+  const code = incomplete ? INCOMPLETE_EXIT_CODE : 0;
+  const exit = pods.map((pod) => stateOf(pod)?.terminated).find((one) => one?.exitCode === code);
+  return {
+    job: job.metadata.name,
+    completedAt: end.lastTransitionTime ?? createdAt(job),
+    ...backupIn(exit?.message),
+    ...(incomplete && { incomplete }),
+  };
 }
 
 /** Whether the Job waits for a pod that cannot start, so that deleting it loses no work. */
@@ -86,8 +101,17 @@ export function timeOf(time: string | undefined): number {
   return parseTime(time ?? '') ?? 0;
 }
 
-export function describeSuccess({ job, name, keys }: Success): string {
-  return name === undefined ? `Job ${job} completed` : `backup ${name} with ${keys} keys`;
+export function describeSuccess({ job, name, keys, revision }: Success): string {
+  if (name === undefined) return `Job ${job} completed`;
+  return revision === undefined
+    ? `backup ${name} with ${keys} keys`
+    : `revision ${revision} with ${keys} keys, based on backup ${name}`;
+}
+
+export function describeIncomplete({ job, name, missingKeyspaces = [] }: Success): string {
+  const subject = name === undefined ? `the backup of Job ${job}` : `backup ${name}`;
+  const names = missingKeyspaces.join(', ') || 'see `mkv backup list`';
+  return `${subject} lacks keyspaces that could not be read: ${names}`;
 }
 
 /** Undefined until mkv has exited. */
@@ -103,7 +127,7 @@ export function exitOf(
   );
 }
 
-function causeOf(pod: Pod, now: number): Cause | undefined {
+export function causeOf(pod: Pod, now: number): Cause | undefined {
   const { terminated, waiting, running } = stateOf(pod) ?? {};
   const time = terminated?.finishedAt ?? createdAt(pod);
   const cause = (reason: string, message: string): Cause => ({
@@ -111,7 +135,9 @@ function causeOf(pod: Pod, now: number): Cause | undefined {
     reason,
     message: message.slice(0, MESSAGE_LENGTH_MAX),
   });
-  if (running !== undefined || terminated?.exitCode === 0) return undefined;
+  if (running !== undefined || [0, INCOMPLETE_EXIT_CODE].includes(terminated?.exitCode ?? -1)) {
+    return undefined;
+  }
   // The kubelet evicted or rejected the pod.
   if (pod.status?.phase === 'Failed' && pod.status.message !== undefined) {
     return cause('PodFailed', `pod ${pod.metadata.name}: ${pod.status.message}`);
@@ -153,10 +179,19 @@ export function backupIn(message: string | undefined): Partial<Success> {
   const result = parseObjectOrEmpty(message ?? '');
   const name = text(result, 'name');
   const takenAt = parseTime(text(result, 'takenAt') ?? '');
-  const [keys, sizeBytes] = [count(result, 'keys'), count(result, 'sizeBytes')];
+  const keys = count(result, 'restoredKeys') ?? count(result, 'keys');
+  const [sizeBytes, revision] = [count(result, 'sizeBytes'), count(result, 'revision')];
+  const missingKeyspaces = list(result, 'missingKeyspaces').map(String);
   if (name === undefined || takenAt === undefined) return {};
   if (keys === undefined || sizeBytes === undefined) return {};
-  return { name, takenAt: formatTime(takenAt), keys, sizeBytes };
+  return {
+    name,
+    takenAt: formatTime(takenAt),
+    keys,
+    sizeBytes,
+    ...(revision !== undefined && { revision }),
+    ...(missingKeyspaces.length > 0 && { missingKeyspaces }),
+  };
 }
 
 function stateOf({ status }: Pod): ContainerState | undefined {

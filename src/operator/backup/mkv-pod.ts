@@ -5,13 +5,14 @@ import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT } from '../cluster/names.ts';
 import { part } from '../cluster/spec-fields.ts';
-import { secretName, TLS_KEYS, trustName } from '../cluster/tls-names.ts';
+import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
 import { CONTAINER_SECURITY, podSecurity } from '../objects/pod-template.ts';
-import { labelsOf } from './names.ts';
+import { clientSecretName, labelsOf } from './names.ts';
 import { nodeImageOf } from './node-image.ts';
 import type { Resource, S3Location, TransferSpec, VolumeLocation } from './resources.ts';
 
 export const MKV_CONTAINER = 'mkv';
+const METRICS_PORT = 9090;
 
 export interface MkvPodInput {
   readonly resource: Resource;
@@ -22,6 +23,8 @@ export interface MkvPodInput {
   readonly options: readonly string[];
   /** The command does not write to the location. */
   readonly isReadOnly: boolean;
+  /** The command runs until it is stopped, and serves metrics instead of writing a result. */
+  readonly isService?: boolean;
   readonly accountPullSecrets: readonly JsonObject[];
   readonly imageRepository: string;
   readonly platformAssignsUserIds: boolean;
@@ -41,25 +44,31 @@ interface Mount {
 }
 
 const MOUNTS = '/mnt';
+/** No wildcard address works both with and without IPv6. mkv accepts either kind in brackets. */
+const POD_IP = { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } };
 
 export function mkvPod(input: MkvPodInput): JsonObject {
-  const { resource, spec, cluster, command, options } = input;
+  const { resource, spec, cluster, command, options, isService = false } = input;
   const { location, pod } = spec;
   const { image, pullPolicy, pullSecrets } = nodeImageOf(cluster, input.imageRepository);
   const accesses = [
     location.type === 's3' ? bucketAccess(location) : volumeAccess(location, input),
     keyAccess(spec),
-    clusterAccess(cluster),
+    clusterAccess(input),
   ];
   const args = [...command, ...accesses.flatMap((access) => access.args ?? []), ...options];
   const mounts = accesses.flatMap((access) => access.mounts ?? []);
+  const report = isService
+    ? `--metrics-listen=[$(POD_IP)]:${METRICS_PORT}`
+    : '--result-file=/dev/termination-log';
   const container = {
     name: MKV_CONTAINER,
     image,
     imagePullPolicy: pullPolicy,
     command: ['mkv'],
-    args: [...args, '--result-file=/dev/termination-log'].map(literal),
-    env: accesses.flatMap((access) => access.env ?? []),
+    args: [...args.map(literal), report],
+    ...(isService && { ports: [{ name: 'metrics', containerPort: METRICS_PORT }] }),
+    env: [...accesses.flatMap((access) => access.env ?? []), ...(isService ? [POD_IP] : [])],
     // A crash, or an image without the command, leaves its cause only in the log.
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: pod['resources'] ?? { requests: { cpu: '100m', memory: '256Mi' } },
@@ -77,8 +86,8 @@ export function mkvPod(input: MkvPodInput): JsonObject {
       annotations: part(pod, 'annotations'),
     },
     spec: {
-      // Each attempt gets its own pod, which keeps its log and its termination message.
-      restartPolicy: 'Never',
+      // Each attempt of a Job gets its own pod, which keeps its log and its termination message.
+      restartPolicy: isService ? 'Always' : 'Never',
       serviceAccountName: location.type === 's3' ? location.serviceAccountName : undefined,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
@@ -96,16 +105,23 @@ export function mkvPod(input: MkvPodInput): JsonObject {
 }
 
 /** `status.tls.mode` is the weakest mode of all pods, so every node accepts this protocol. */
-function clusterAccess(cluster: MatrixKVCluster): Access {
+export function usesTls(cluster: MatrixKVCluster): boolean {
+  return (cluster.status?.tls?.mode ?? 'Off') !== 'Off';
+}
+
+function clusterAccess({ resource, cluster }: MkvPodInput): Access {
   const { name, namespace = 'default' } = cluster.metadata;
   const address = `${name}.${namespace}.svc:${CLIENT_PORT}`;
-  if ((cluster.status?.tls?.mode ?? 'Off') === 'Off') {
+  if (!usesTls(cluster)) {
     return { env: [variable('MKV_ENDPOINT', `http://${address}`)] };
   }
   const items = (...keys: string[]): JsonObject[] => keys.map((key) => ({ key, path: key }));
   const sources = [
     {
-      secret: { name: secretName(cluster, 'operator'), items: items(TLS_KEYS.cert, TLS_KEYS.key) },
+      secret: {
+        name: clientSecretName(resource, cluster),
+        items: items(TLS_KEYS.cert, TLS_KEYS.key),
+      },
     },
     { configMap: { name: trustName(cluster), items: items(TLS_KEYS.ca) } },
   ];

@@ -1,9 +1,13 @@
 // Names and labels of the objects of a MatrixKVBackup or MatrixKVRestore.
 
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { belongsTo } from '../cluster/ownership.ts';
+import { secretName } from '../cluster/tls-names.ts';
+import { objectName } from '../keyspace/resource.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
 
 /** Differs from that of the nodes, so that no Service, budget or policy of a cluster matches. */
 const APPLICATION = 'matrixkv-backup';
@@ -29,7 +33,23 @@ export function isWorkloadOf(object: KubeObject, resource: KubeObject): boolean 
   return belongsTo(object, { owner: resource, labels: labelsOf(resource) });
 }
 
-/** The name of the CronJob of a backup, or of the Job of a restore. */
+export function workloadKindOf(resource: Resource): Kind {
+  if (resource.kind === KINDS.restore.kind) return KINDS.job;
+  return isContinuous(resource) ? KINDS.deployment : KINDS.cronJob;
+}
+
+/** The MatrixKVKeyspace whose certificate the pods use. A restore needs an administrator's. */
+export function tenantNameOf(resource: Resource): string | undefined {
+  return resource.kind === KINDS.backup.kind ? keyspaceNameOf(resource) : undefined;
+}
+
+/** The Secret with the client certificate of the pods. */
+export function clientSecretName(resource: Resource, cluster: MatrixKVCluster): string {
+  const name = tenantNameOf(resource);
+  return name === undefined ? secretName(cluster, 'operator') : objectName({ metadata: { name } });
+}
+
+/** The name of the CronJob or Deployment of a backup, or of the Job of a restore. */
 export function workloadName(resource: KubeObject): string {
   return `${resource.metadata.name}-${componentOf(resource)}`;
 }

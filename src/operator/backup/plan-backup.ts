@@ -1,14 +1,22 @@
 // Plans the CronJob and the status of a MatrixKVBackup. Pure. The last backup and the last failure
 // carry over from the previous status, so they outlive their Jobs and the operator.
 
-import { belongsTo } from '../cluster/ownership.ts';
-import type { Job } from '../kube/objects.ts';
+import { belongsTo, isControlledBy } from '../cluster/ownership.ts';
+import type { Job, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { hashOf } from '../objects/hash.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
-import { cannotStart, describeSuccess, holding, latest, outcomeOf, timeOf } from './job-outcome.ts';
+import {
+  cannotStart,
+  describeIncomplete,
+  describeSuccess,
+  holding,
+  latest,
+  outcomeOf,
+  timeOf,
+} from './job-outcome.ts';
 import { labelsOf } from './names.ts';
 import {
   type BackupSpec,
@@ -72,10 +80,16 @@ export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
   return {
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
     patches: cronJob ? adopt(jobs, cronJob) : [],
-    deleteJobs: [...superseded, ...jobs.filter((job) => isStuck(job, world))],
+    deleteJobs: [
+      ...superseded,
+      ...jobs.filter((job) => isStuck(job, world) || hasLostPod(job, world)),
+    ],
     status: statusWith({
       Ready: ready,
       Stale: describeStaleness(staleness),
+      ...(history.lastBackup?.incomplete && {
+        Incomplete: yes('BackupIncomplete', describeIncomplete(history.lastBackup)),
+      }),
       ...(isStalled && { Stalled: yes(ready.reason, ready.message) }),
     }),
     requeueAfterMs: Math.min(
@@ -134,6 +148,18 @@ function isStuck(job: Job, { resource, now }: World): boolean {
   if (target === undefined || holding(job, 'Failed') !== undefined) return false;
   const since = timeOf(target.lastTransitionTime);
   return now - since >= TERMINATION_MS && timeOf(resource.status?.lastFailure?.time) >= since;
+}
+
+/**
+ * A Job with a failure policy replaces a pod only when it has terminated, which one on an
+ * unreachable Node never does. The Job would block the schedule until its deadline.
+ */
+function hasLostPod(job: Job, { pods, now }: World): boolean {
+  if (holding(job, 'FailureTarget') ?? holding(job, 'Complete')) return false;
+  const live = pods.filter((pod) => isControlledBy(pod, job) && pod.status?.phase !== 'Failed');
+  const isLost = ({ metadata: { deletionTimestamp } }: Pod): boolean =>
+    deletionTimestamp !== undefined && now - timeOf(deletionTimestamp) >= TERMINATION_MS;
+  return live.length > 0 && live.every(isLost);
 }
 
 /** Returns the spec, or why it is invalid. */

@@ -3,21 +3,24 @@
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { controllerOf } from '../cluster/ownership.ts';
-import type { Job } from '../kube/objects.ts';
+import type { Job, KubeObject } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { specHashOf } from '../objects/owned-object.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
-import { acceptsRestore } from '../status/restore-status.ts';
+import { acceptsRestore, isStopped } from '../status/restore-status.ts';
 import { cannotStart, describeSuccess, outcomeOf, timeOf } from './job-outcome.ts';
+import { workloadName } from './names.ts';
 import {
+  keyspaceNameOf,
   type MatrixKVRestore,
   type RestoreStatus,
   readRestoreSpec,
   type Success,
 } from './resources.ts';
 import { describeApplicable, effectOf } from './restore-effect.ts';
-import { recordedResultOf, recordResult } from './restore-record.ts';
+import { receiptOf } from './restore-receipt.ts';
+import { recordedResultOf, recordResult, successIn } from './restore-record.ts';
 import {
   adopt,
   blockerOf,
@@ -48,7 +51,11 @@ function planCurrent(world: World): Plan {
     // An older operator may have written this status, without the conditions for kstatus.
     const { reason = 'Finished', message = '' } = conditionOf(resource, 'Complete') ?? {};
     const complete = (status.phase === 'Completed' ? yes : no)(reason, message);
-    return { ...planWith(world, { complete }), patches: recordResult(resource) };
+    return {
+      ...planWith(world, { complete }),
+      write: missingReceipt(world),
+      patches: recordResult(resource),
+    };
   }
   const job = ownWorkloadOf(world);
   if (job !== undefined && isSuperseded(job, world)) {
@@ -60,7 +67,9 @@ function planCurrent(world: World): Plan {
     const progress = { ...(startedAt && { startedAt }), ...followJob(job, world) };
     return { ...planWith(world, progress), patches: adopt([job], resource) };
   }
-  const blocker = blockerOf(world) ?? (cluster && waitFor(cluster));
+  const earlier = earlierRestore(world);
+  if (earlier !== undefined) return planWith(world, earlier);
+  const blocker = blockerOf(world) ?? (cluster && waitFor(cluster, resource));
   // An error of the API server hides the Job, which may well be running.
   const phase = (world.obstacle === '' ? undefined : status.phase) ?? 'Pending';
   if (blocker !== undefined || cluster === undefined) {
@@ -68,7 +77,8 @@ function planCurrent(world: World): Plan {
   }
   const recorded = recordedResultOf(resource);
   // A cluster that has come back without its volumes needs the restore again.
-  if (recorded !== undefined && conditionOf(cluster, 'Restored')?.status === 'True') {
+  const isRestored = conditionOf(cluster, 'Restored')?.status === 'True';
+  if (recorded !== undefined && isRestored && keyspaceNameOf(resource) === undefined) {
     return planWith(world, completeWith(recorded));
   }
   const write = restoreJob({ ...world, cluster }, readRestoreSpec(resource));
@@ -79,6 +89,22 @@ const STARTING = no('Starting', 'the Job is being created');
 const REPLACING = no('Starting', 'the Job is being replaced, because a spec has changed');
 /** Much longer than the operator takes to observe the end of a restore. */
 const CONFIRMATION_MS = 300_000;
+
+function missingReceipt({ resource, cluster, receipt }: World): KubeObject | undefined {
+  const { restored } = resource.status ?? {};
+  if (keyspaceNameOf(resource) === undefined || receipt !== undefined) return undefined;
+  return cluster && restored && receiptOf(resource, { cluster, restored });
+}
+
+/** The result of a predecessor with the same name, if it has restored the same keyspace. */
+function earlierRestore({ resource, receipt }: World): Progress | undefined {
+  if (keyspaceNameOf(resource) === undefined) return undefined;
+  const restored = successIn(receipt?.data?.['restored'] ?? '') ?? recordedResultOf(resource);
+  // A copy under another name has the annotation too.
+  if (restored?.job !== workloadName(resource)) return undefined;
+  const message = `nothing was changed, because this restore has already run at ${restored.completedAt}: to restore again, use another metadata.name`;
+  return { phase: 'Completed', restored, complete: yes('RestoredEarlier', message) };
+}
 
 /** The next Job resumes the restore. A change of the cluster replaces only a Job that is stuck. */
 function isSuperseded(job: Job, world: World): boolean {
@@ -140,9 +166,14 @@ function failWith({ job, completedAt: time }: Success, { reason, message }: Find
 }
 
 /** A Job that started earlier would use up its retries, and might not know about TLS yet. */
-function waitFor(cluster: MatrixKVCluster): Finding | undefined {
+function waitFor(cluster: MatrixKVCluster, resource: MatrixKVRestore): Finding | undefined {
   const available = conditionOf(cluster, 'Available');
-  if (available !== undefined && acceptsRestore(available)) return undefined;
+  // A cluster is not Available while any keyspace lacks its quorum.
+  const accepts =
+    keyspaceNameOf(resource) === undefined
+      ? available !== undefined && acceptsRestore(available)
+      : !isStopped(cluster);
+  if (accepts) return undefined;
   const cause = available?.message ?? 'it has no status yet';
   return no('WaitingForCluster', `MatrixKVCluster ${cluster.metadata.name}: ${cause}`);
 }

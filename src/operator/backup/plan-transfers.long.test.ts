@@ -14,8 +14,10 @@ import { applied, clusterOf, MINUTE, NOW, worldOf } from '../testing/test-world.
 import { backupGaugesOf } from './backup-gauges.ts';
 import { labelsOf } from './names.ts';
 import { planBackup } from './plan-backup.ts';
+import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
 import type { BackupStatus, MatrixKVBackup, MatrixKVRestore, RestoreStatus } from './resources.ts';
+import { eventsOf } from './transfer-events.ts';
 import type { TransferWorld } from './transfer-world.ts';
 
 type World = TransferWorld<MatrixKVBackup>;
@@ -479,4 +481,145 @@ test('a restore passes its options to mkv', () => {
     '--versions-above=4503599627370496',
     '--skip-users',
   ]);
+});
+
+test('an incomplete backup counts as taken, and is reported until a complete one follows', () => {
+  const { spec } = Object(planBackup(worldAt(0)).write).spec.jobTemplate;
+  assert.deepEqual(spec.podFailurePolicy.rules[0].onExitCodes.values, [11]);
+  const jobs = [jobOf(60, { FailureTarget: [61, 'PodFailurePolicy'] })];
+  const world = worldAt(62, {
+    jobs,
+    pods: [exited(11, { ...GOOD, missingKeyspaces: ['x', 'y'] })],
+  });
+  const { status } = planBackup(world);
+  assert.deepEqual(
+    [status.lastBackup?.missingKeyspaces, status.lastFailure],
+    [['x', 'y'], undefined],
+  );
+  assert.match(JSON.stringify(eventsOf(world.resource, status)), /"BackupIncomplete".*read: x, y"/);
+  const gauges = backupGaugesOf(RESOURCE.metadata, status);
+  assert.equal(gauges.find(({ labels }) => labels?.['type'] === 'Incomplete')?.value, 1);
+  assert.equal(reasonOf(worldAt(62, { jobs }), 'Incomplete'), 'BackupIncomplete');
+  assert.equal(reasonOf(worldAt(99, { status }), 'Incomplete'), 'BackupIncomplete');
+  const later = worldAt(122, { status, jobs: [jobOf(120, { Complete: [121] })] });
+  assert.equal(reasonOf(later, 'Incomplete'), undefined);
+});
+
+test('a run is deleted if its pod never terminates, unless that has a successor', () => {
+  const [jobs, running] = [[jobOf(0)], podOf({ running: {} })];
+  const lost = changed(running, { deletionTimestamp: at(5) });
+  assert.deepEqual(planBackup(worldAt(9, { jobs, pods: [lost] })).deleteJobs, []);
+  assert.deepEqual(planBackup(worldAt(10, { jobs, pods: [lost] })).deleteJobs, jobs);
+  assert.deepEqual(planBackup(worldAt(10, { jobs, pods: [lost, running] })).deleteJobs, []);
+});
+
+const TLS = { mode: 'Require', audience: '', authorities: [] } as const;
+const CURRENT = clusterOf({}, { clusterVersion: 16, tls: TLS });
+const TENANT = { ...objectOf(KINDS.keyspace, 'a'), spec: { cluster: 'demo' } };
+
+function tenantWorld(spec: JsonObject, facts: Partial<World> = {}): World {
+  const shared = { cluster: CURRENT, tenant: TENANT, workload: undefined };
+  return worldAt(5, { ...shared, spec: { keyspace: 'a', ...spec }, ...facts });
+}
+
+const CONTINUOUS = { continuous: { fullEvery: '6h' } };
+
+test("the backups of a keyspace get its certificate, and no administrator's", () => {
+  for (const { write } of [planBackup(tenantWorld({})), planContinuous(tenantWorld(CONTINUOUS))]) {
+    assert.match(JSON.stringify(write), /"--keyspace=a".*"secret":\{"name":"a-etcd"/);
+    assert.doesNotMatch(JSON.stringify(write), /demo-operator/);
+  }
+  const foreign = { ...TENANT, spec: { cluster: 'other' } };
+  for (const tenant of [undefined, foreign]) {
+    assert.equal(reasonOf(tenantWorld({}, { tenant }), 'Ready'), 'KeyspaceNotFound');
+  }
+});
+
+test('an image that is too old gets no workload for a keyspace', () => {
+  const cluster = clusterOf({}, { clusterVersion: 15 });
+  const plans = [
+    planBackup(tenantWorld({}, { cluster })),
+    planContinuous(tenantWorld({ ...CONTINUOUS, keyspace: '' }, { cluster })),
+    planRestore({ ...tenantWorld({}, { cluster }), resource: ROLLBACK }),
+  ];
+  for (const { write, status } of plans) {
+    assert.deepEqual([write, status.conditions?.[0]?.reason], [undefined, 'ClusterVersionTooLow']);
+  }
+});
+
+test('a continuous backup restarts with a renewed certificate, and stops when suspended', () => {
+  const { write: workload } = planContinuous(tenantWorld(CONTINUOUS));
+  assert.equal(planContinuous(tenantWorld(CONTINUOUS, { workload })).write, undefined);
+  const renewed = planContinuous(tenantWorld(CONTINUOUS, { workload, certificatesHash: 'new' }));
+  assert.notDeepEqual(Object(renewed.write).spec.template, Object(workload).spec.template);
+  const suspended = planContinuous(tenantWorld({ ...CONTINUOUS, suspend: true }, { workload }));
+  assert.equal(Object(suspended.write).spec.replicas, 0);
+  assert.equal(conditionOf(suspended, 'Stale')?.status, 'False');
+});
+
+test('a continuous backup is stale with the cause of its crash, until it has run for a minute', () => {
+  const { write: workload } = planContinuous(tenantWorld(CONTINUOUS));
+  const lastState = { terminated: { exitCode: 8, message: 'Access denied' } };
+  const staleWith = (state: ContainerState): string => {
+    const containerStatuses = [{ name: 'mkv', ready: false, restartCount: 1, state, lastState }];
+    const pods = [{ ...podOf(state), status: { containerStatuses } }];
+    const stale = conditionOf(planContinuous(tenantWorld(CONTINUOUS, { workload, pods })), 'Stale');
+    return `${stale?.status}: ${stale?.message}`;
+  };
+  assert.match(staleWith({ waiting: { message: 'back-off' } }), /^True.*Access denied/);
+  assert.match(staleWith({ running: { startedAt: at(4.5) } }), /^True.*Access denied/);
+  assert.match(staleWith({ running: { startedAt: at(4) } }), /^False/);
+});
+
+const ROLLBACK = { ...RESTORE, spec: { ...SPEC, keyspace: 'a', replace: true, atRevision: 7 } };
+
+function rollbackArgs(resource: MatrixKVRestore): readonly string[] {
+  const { write } = planRestore({ ...tenantWorld({}), resource });
+  return Object(write).spec.template.spec.containers[0].args;
+}
+
+test('the id of a keyspace restore follows its name and its moment, but not its uid or pod', () => {
+  const args = rollbackArgs(ROLLBACK);
+  assert.match(
+    args.join(' '),
+    /--skip-if-restored --keyspace=a --restore-id=\w+ --replace --at-revision=7/,
+  );
+  const withSpec = (change: object) => ({ ...ROLLBACK, spec: { ...ROLLBACK.spec, ...change } });
+  assert.deepEqual(rollbackArgs(changed(withSpec({ pod: { labels: {} } }), { uid: 'new' })), args);
+  assert.notDeepEqual(rollbackArgs(changed(ROLLBACK, { name: 'twice' })), args);
+  const idIn = (all: readonly string[]) => all.find((arg) => arg.startsWith('--restore-id'));
+  assert.notEqual(idIn(rollbackArgs(withSpec({ atRevision: 8 }))), idIn(args));
+});
+
+test('the restore of a keyspace starts while another one has no quorum', () => {
+  const status = { ...unavailable('ShardQuorumLost').cluster?.status, clusterVersion: 16 };
+  const world = { ...tenantWorld({}, { cluster: clusterOf({}, status) }), resource: ROLLBACK };
+  assert.equal(planRestore(world).write?.kind, 'Job');
+});
+
+test('the restore of a keyspace does not run again when its resource is created again', () => {
+  const world = { ...tenantWorld({}), resource: ROLLBACK };
+  const job = changed(must(planRestore(world).write, 'A Job'), { uid: 'run' });
+  const workload = { ...job, status: Object(jobOf(0, { Complete: [1] }).status) };
+  const pods = [exited(0, { ...GOOD, outcome: 'already-restored', revision: 7, restoredKeys: 2 })];
+  const { status } = planRestore({ ...world, workload, pods });
+  assert.deepEqual(
+    [status.phase, status.restored?.revision, status.restored?.keys],
+    ['Completed', 7, 2],
+  );
+  const { write: receipt, patches } = planRestore({ ...world, resource: { ...ROLLBACK, status } });
+  assert.equal(receipt?.metadata.ownerReferences?.[0]?.kind, 'MatrixKVCluster');
+  const annotated = changed(ROLLBACK, { ...patches?.[0]?.metadata });
+  for (const again of [
+    { ...world, receipt },
+    { ...world, resource: annotated },
+  ]) {
+    const plan = planRestore(again);
+    assert.deepEqual(
+      [plan.write, conditionOf(plan, 'Complete')?.reason],
+      [undefined, 'RestoredEarlier'],
+    );
+  }
+  const copy = changed(annotated, { name: 'twice' });
+  assert.equal(planRestore({ ...world, resource: copy }).write?.kind, 'Job');
 });

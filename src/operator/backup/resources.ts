@@ -43,18 +43,37 @@ export interface TransferSpec {
   readonly pod: JsonObject;
 }
 
-export interface BackupSpec extends TransferSpec {
-  readonly schedule: Schedule;
+/** The fields that scheduled and continuous backups have. */
+export interface SharedBackupSpec extends TransferSpec {
+  readonly keyspace: string | undefined;
   readonly isSuspended: boolean;
   readonly keep: number;
   readonly rate: string | undefined;
+}
+
+export interface BackupSpec extends SharedBackupSpec {
+  readonly schedule: Schedule;
   readonly timeoutMs: number;
+}
+
+export interface ContinuousSpec extends SharedBackupSpec {
+  readonly fullEveryMs: number;
 }
 
 export interface RestoreSpec extends TransferSpec {
   readonly backup: string | undefined;
   readonly versionsAbove: number | undefined;
   readonly skipsUsers: boolean;
+  /** Undefined for the restore of a cluster. */
+  readonly keyspace: KeyspaceChoice | undefined;
+}
+
+export interface KeyspaceChoice {
+  readonly name: string;
+  readonly as: string | undefined;
+  readonly replaces: boolean;
+  readonly at: string | undefined;
+  readonly atRevision: number | undefined;
 }
 
 /** A completed Job. Only its pod knows the optional fields. */
@@ -65,6 +84,12 @@ export interface Success {
   readonly takenAt?: string;
   readonly keys?: number;
   readonly sizeBytes?: number;
+  /** The backup lacks keyspaces that could not be read. */
+  readonly incomplete?: boolean;
+  /** The first of them. */
+  readonly missingKeyspaces?: readonly string[];
+  /** The revision to which a keyspace was restored. */
+  readonly revision?: number;
 }
 
 export interface Failure {
@@ -94,16 +119,31 @@ export interface RestoreStatus extends TransferStatus {
 /** Throws an Error that names the field if the spec is invalid. */
 export function readBackupSpec({ spec = {} }: MatrixKVBackup): BackupSpec {
   return {
-    ...readTransferSpec(spec, 'destination'),
+    ...readSharedBackupSpec(spec),
     schedule: new Schedule({
       expression: required(spec, 'schedule'),
       timeZone: required(spec, 'timeZone'),
     }),
-    isSuspended: spec['suspend'] === true,
-    keep: count(spec, 'keep') ?? fail('The spec lacks keep'),
-    rate: text(spec, 'rate'),
     timeoutMs: duration(spec, 'spec.timeout') ?? fail('The spec lacks timeout'),
   };
+}
+
+/** Throws an Error that names the field if the spec is invalid. */
+export function readContinuousSpec({ spec = {} }: MatrixKVBackup): ContinuousSpec {
+  const fullEveryMs = duration(part(spec, 'continuous'), 'spec.continuous.fullEvery');
+  return {
+    ...readSharedBackupSpec(spec),
+    fullEveryMs: fullEveryMs ?? fail('The spec lacks fullEvery'),
+  };
+}
+
+export function isContinuous({ spec = {} }: Resource): boolean {
+  return isObject(spec['continuous']);
+}
+
+/** Undefined if the resource concerns the whole cluster. */
+export function keyspaceNameOf({ spec = {} }: Resource): string | undefined {
+  return text(spec, 'keyspace');
 }
 
 /** Throws an Error that names the field if the spec is invalid. */
@@ -113,6 +153,29 @@ export function readRestoreSpec({ spec = {} }: MatrixKVRestore): RestoreSpec {
     backup: text(spec, 'backup'),
     versionsAbove: count(spec, 'versionsAbove'),
     skipsUsers: spec['skipUsers'] === true,
+    keyspace: readKeyspaceChoice(spec),
+  };
+}
+
+function readKeyspaceChoice(spec: JsonObject): KeyspaceChoice | undefined {
+  const name = text(spec, 'keyspace');
+  if (name === undefined) return undefined;
+  return {
+    name,
+    as: text(spec, 'as'),
+    replaces: spec['replace'] === true,
+    at: text(spec, 'at'),
+    atRevision: count(spec, 'atRevision'),
+  };
+}
+
+function readSharedBackupSpec(spec: JsonObject): SharedBackupSpec {
+  return {
+    ...readTransferSpec(spec, 'destination'),
+    keyspace: text(spec, 'keyspace'),
+    isSuspended: spec['suspend'] === true,
+    keep: count(spec, 'keep') ?? fail('The spec lacks keep'),
+    rate: text(spec, 'rate'),
   };
 }
 

@@ -8,7 +8,7 @@ import type { Job } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { type Finding, yes } from '../status/finding.ts';
 import { exitOf, timeOf } from './job-outcome.ts';
-import type { MatrixKVRestore } from './resources.ts';
+import { keyspaceNameOf, type MatrixKVRestore } from './resources.ts';
 import type { TransferWorld } from './transfer-world.ts';
 
 type World = TransferWorld<MatrixKVRestore>;
@@ -21,6 +21,7 @@ const REJECTIONS: ReadonlySet<number> = new Set([1, 2, 3, 8]);
 
 /** The condition Applicable, which a restore keeps once it has seen its cluster unrestored. */
 export function describeApplicable({ resource, cluster }: World): Finding | undefined {
+  if (keyspaceNameOf(resource) !== undefined) return undefined;
   const isApplicable =
     conditionOf(resource, 'Applicable')?.status === 'True' ||
     (cluster !== undefined && conditionOf(cluster, 'Restored')?.status === 'False');
@@ -30,6 +31,8 @@ export function describeApplicable({ resource, cluster }: World): Finding | unde
 
 export function effectOf(job: Job, world: World): RestoreEffect {
   const { resource, cluster, pods } = world;
+  // For a keyspace, mkv skips only what a run with the same restore id has done.
+  if (keyspaceNameOf(resource) !== undefined) return 'restored';
   const exits = pods.filter((pod) => isControlledBy(pod, job)).flatMap((pod) => exitOf(pod) ?? []);
   const outcomes = exits
     .filter(({ code, result }) => code === 0 && 'name' in result)

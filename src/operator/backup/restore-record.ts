@@ -22,8 +22,12 @@ export function recordResult(resource: MatrixKVRestore): readonly MetadataPatch[
 /** An edited copy of a resource has the annotation too, so it counts only for the same spec. */
 export function recordedResultOf({ metadata, spec }: MatrixKVRestore): Success | undefined {
   const json = metadata.annotations?.[ANNOTATION] ?? '';
+  return parseObjectOrEmpty(json)['spec'] === hashOf(spec) ? successIn(json) : undefined;
+}
+
+export function successIn(json: string): Success | undefined {
   const record = parseObjectOrEmpty(json);
   const [job, completedAt] = [text(record, 'job'), text(record, 'completedAt')];
-  if (record['spec'] !== hashOf(spec) || !job || !completedAt) return undefined;
+  if (!job || !completedAt) return undefined;
   return { job, completedAt, ...backupIn(json) };
 }

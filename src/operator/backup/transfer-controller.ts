@@ -3,7 +3,9 @@
 // backup, or run a restore again. These resources change rarely, so the reads cost little.
 
 import type { Clock } from '../../lib/kernel/clock.ts';
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { clusterNameOf } from '../cluster/spec-fields.ts';
+import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
 import { deleteObject, writeObject } from '../execute/object-writer.ts';
 import {
   KINDS,
@@ -13,15 +15,25 @@ import {
   type ObjectKey,
 } from '../kube/kube-client.ts';
 import { keyOf } from '../kube/object-key.ts';
-import type { KubeObject } from '../kube/objects.ts';
+import type { ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
 import { kindOf } from '../kube/resource-paths.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
-import { isWorkloadOf, labelsOf, workloadName } from './names.ts';
+import { usesTls } from './mkv-pod.ts';
+import {
+  clientSecretName,
+  isWorkloadOf,
+  labelsOf,
+  tenantNameOf,
+  workloadKindOf,
+  workloadName,
+} from './names.ts';
 import { nodeImageOf, pullSecretsIn } from './node-image.ts';
 import { planBackup } from './plan-backup.ts';
+import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
-import type { Resource } from './resources.ts';
+import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
+import { receiptName } from './restore-receipt.ts';
 import { eventsOf } from './transfer-events.ts';
 import type { TransferPlan, TransferWorld } from './transfer-world.ts';
 
@@ -35,7 +47,14 @@ export interface TransferControllerOptions {
 
 type Observed = Pick<
   TransferWorld,
-  'cluster' | 'workload' | 'jobs' | 'pods' | 'accountPullSecrets'
+  | 'cluster'
+  | 'workload'
+  | 'jobs'
+  | 'pods'
+  | 'accountPullSecrets'
+  | 'tenant'
+  | 'certificatesHash'
+  | 'receipt'
 >;
 
 /** Returns undefined if the resource was deleted. Garbage collection then removes its objects. */
@@ -46,7 +65,8 @@ export async function reconcileTransfer(
   const { kube, clock, imageRepository, platformAssignsUserIds } = options;
   const resource: Resource | undefined = await kube.get(kind, key);
   if (resource === undefined || resource.metadata.deletionTimestamp !== undefined) return undefined;
-  const plan = kind === KINDS.backup ? planBackup : planRestore;
+  const planAnyBackup = isContinuous(resource) ? planContinuous : planBackup;
+  const plan = kind === KINDS.backup ? planAnyBackup : planRestore;
   let world: TransferWorld = {
     resource,
     cluster: undefined,
@@ -89,18 +109,46 @@ async function observe(
   const { namespace } = resource.metadata;
   const labels = Object.entries(labelsOf(resource)).map((pair) => pair.join('='));
   const where = { namespace, labelSelector: labels.join(',') };
-  const isBackup = resource.kind === KINDS.backup.kind;
-  const [cluster, workload, jobs] = await Promise.all([
+  const kind = workloadKindOf(resource);
+  const tenantName = tenantNameOf(resource);
+  const hasReceipt = kind === KINDS.job && keyspaceNameOf(resource) !== undefined;
+  const [cluster, workload, jobs, tenant, receipt] = await Promise.all([
     kube.get(KINDS.cluster, { namespace, name: clusterNameOf(resource) }),
-    kube.get(isBackup ? KINDS.cronJob : KINDS.job, { namespace, name: workloadName(resource) }),
-    isBackup ? kube.list(KINDS.job, where) : undefined,
+    kube.get(kind, { namespace, name: workloadName(resource) }),
+    kind === KINDS.cronJob ? kube.list(KINDS.job, where) : undefined,
+    tenantName ? kube.get(KINDS.keyspace, { namespace, name: tenantName }) : undefined,
+    hasReceipt ? kube.get(KINDS.configMap, { namespace, name: receiptName(resource) }) : undefined,
   ]);
   // After the Jobs, so that the pod of a finished Job has its termination message.
   const pods = await kube.list(KINDS.pod, where);
   const name = cluster && nodeImageOf(cluster, imageRepository).serviceAccountName;
   const account = name ? await kube.get(KINDS.serviceAccount, { namespace, name }) : undefined;
   const accountPullSecrets = pullSecretsIn(account ?? {});
-  return { cluster, workload, jobs: jobs?.items ?? [], pods: pods.items, accountPullSecrets };
+  const certificatesHash =
+    cluster && kind === KINDS.deployment ? await hashCertificates(resource, { cluster, kube }) : '';
+  return {
+    cluster,
+    workload,
+    jobs: jobs?.items ?? [],
+    pods: pods.items,
+    accountPullSecrets,
+    tenant,
+    certificatesHash,
+    receipt,
+  };
+}
+
+async function hashCertificates(
+  resource: Resource,
+  { cluster, kube }: { readonly cluster: MatrixKVCluster; readonly kube: KubeClient },
+): Promise<string> {
+  if (!usesTls(cluster)) return '';
+  const { namespace } = resource.metadata;
+  const [secret, trust]: [Secret | undefined, ConfigMap | undefined] = await Promise.all([
+    kube.get(KINDS.secret, { namespace, name: clientSecretName(resource, cluster) }),
+    kube.get(KINDS.configMap, { namespace, name: trustName(cluster) }),
+  ]);
+  return hashOf([secret?.data?.[TLS_KEYS.cert], trust?.data?.[TLS_KEYS.ca]]);
 }
 
 async function writeStatus(

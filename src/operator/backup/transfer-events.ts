@@ -2,7 +2,7 @@
 
 import { hashOf } from '../objects/hash.ts';
 import type { EventInput } from '../runtime/event-recorder.ts';
-import { describeSuccess } from './job-outcome.ts';
+import { describeIncomplete, describeSuccess } from './job-outcome.ts';
 import type { BackupStatus, Resource, RestoreStatus } from './resources.ts';
 
 type Status = BackupStatus & RestoreStatus;
@@ -13,7 +13,11 @@ const TYPES: ReadonlyMap<string, EventInput['type']> = new Map([
   ['Suspended', 'Normal'],
   ['Running', 'Normal'],
   ['Restored', 'Normal'],
+  ['Following', 'Normal'],
   ['ClusterNotFound', 'Warning'],
+  ['ClusterVersionTooLow', 'Warning'],
+  ['KeyspaceNotFound', 'Warning'],
+  ['RestoredEarlier', 'Warning'],
   ['InvalidSpec', 'Warning'],
   ['MissedSchedule', 'Warning'],
   ['NameConflict', 'Warning'],
@@ -31,8 +35,21 @@ export function eventsOf(about: Resource, after: Status): readonly EventInput[] 
     events.push({ about, type: 'Warning', reason: lastFailure.reason, message });
   }
   if (lastBackup !== undefined && hashOf(lastBackup) !== hashOf(before.lastBackup)) {
-    const message = describeSuccess(lastBackup);
-    events.push({ about, type: 'Normal', reason: 'BackupSucceeded', message });
+    events.push(
+      lastBackup.incomplete
+        ? {
+            about,
+            type: 'Warning',
+            reason: 'BackupIncomplete',
+            message: describeIncomplete(lastBackup),
+          }
+        : {
+            about,
+            type: 'Normal',
+            reason: 'BackupSucceeded',
+            message: describeSuccess(lastBackup),
+          },
+    );
   }
   const known = new Set(before.conditions?.map(({ reason }) => reason));
   for (const { reason, message } of conditions) {

@@ -1,23 +1,30 @@
 // What one reconcile knows about a MatrixKVBackup or MatrixKVRestore, and what it plans. A transfer
 // is either of the two.
 
+import { REPLACEMENT_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { controllerOf, referenceTo } from '../cluster/ownership.ts';
 import { clusterNameOf } from '../cluster/spec-fields.ts';
-import type { Job, KubeObject, ObjectMeta, Pod } from '../kube/objects.ts';
+import type { ConfigMap, Job, KubeObject, ObjectMeta, Pod } from '../kube/objects.ts';
 import { type Finding, no } from '../status/finding.ts';
-import { isWorkloadOf } from './names.ts';
-import type { Resource } from './resources.ts';
+import { isWorkloadOf, tenantNameOf } from './names.ts';
+import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
 
 export interface TransferWorld<R extends Resource = Resource> {
   readonly resource: R;
   readonly cluster: MatrixKVCluster | undefined;
-  /** The object that has the name of the CronJob or Job. It may be foreign. */
+  /** The object that has the name of the CronJob, Deployment or Job. It may be foreign. */
   readonly workload: KubeObject | undefined;
   /** The Jobs and pods with the resource's labels. They may be foreign too. */
   readonly jobs: readonly Job[];
   readonly pods: readonly Pod[];
+  /** For the backup of one keyspace: the MatrixKVKeyspace of that name. */
+  readonly tenant?: KubeObject | undefined;
+  /** For a continuous backup with TLS: changes with the certificates that its pod mounts. */
+  readonly certificatesHash?: string | undefined;
+  /** For the restore of a keyspace: the record that it has already run. */
+  readonly receipt?: ConfigMap | undefined;
   /** The pull secrets of the data pods' ServiceAccount. */
   readonly accountPullSecrets: readonly JsonObject[];
   /** Why the API server rejected a request of this reconcile, or '' if it rejected none. */
@@ -68,6 +75,24 @@ export function blockerOf(world: TransferWorld): Finding | undefined {
     const subject = `${workload.kind} ${workload.metadata.name}`;
     return no('NameConflict', `${subject} already exists and does not belong to this resource`);
   }
-  if (cluster !== undefined) return undefined;
+  if (cluster !== undefined) return describeVersion(resource, cluster) ?? describeTenant(world);
   return no('ClusterNotFound', `MatrixKVCluster ${clusterNameOf(resource)} does not exist`);
+}
+
+/** The pods run the image of the nodes, so the cluster version also shows what their mkv can do. */
+function describeVersion(resource: Resource, cluster: MatrixKVCluster): Finding | undefined {
+  if (keyspaceNameOf(resource) === undefined && !isContinuous(resource)) return undefined;
+  const version = cluster.status?.clusterVersion;
+  const subject = `MatrixKVCluster ${cluster.metadata.name}`;
+  if (version === undefined) return no('WaitingForCluster', `${subject} has not responded yet`);
+  if (version >= REPLACEMENT_VERSION) return undefined;
+  const field = isContinuous(resource) ? 'continuous' : 'keyspace';
+  const message = `spec.${field} needs cluster version ${REPLACEMENT_VERSION}, but ${subject} has ${version}: raise its spec.version, and wait until all nodes run it`;
+  return no('ClusterVersionTooLow', message);
+}
+
+function describeTenant({ resource, tenant }: TransferWorld): Finding | undefined {
+  const [name, cluster] = [tenantNameOf(resource), clusterNameOf(resource)];
+  if (name === undefined || (tenant && clusterNameOf(tenant) === cluster)) return undefined;
+  return no('KeyspaceNotFound', `MatrixKVCluster ${cluster} has no MatrixKVKeyspace ${name}`);
 }

@@ -1,4 +1,4 @@
-// Builds the CronJob of a MatrixKVBackup and the Job of a MatrixKVRestore.
+// Builds the CronJob or Deployment of a MatrixKVBackup, and the Job of a MatrixKVRestore.
 
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { LABELS, MANAGER } from '../cluster/names.ts';
@@ -8,14 +8,25 @@ import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { Job, KubeObject } from '../kube/objects.ts';
 import { hashOf } from '../objects/hash.ts';
 import { HASH_ANNOTATION, specHashOf } from '../objects/owned-object.ts';
-import { type MkvPodInput, mkvPod } from './mkv-pod.ts';
+import { INCOMPLETE_EXIT_CODE } from './job-outcome.ts';
+import { MKV_CONTAINER, type MkvPodInput, mkvPod } from './mkv-pod.ts';
 import { labelsOf, workloadName } from './names.ts';
-import type { BackupSpec, Resource, RestoreSpec } from './resources.ts';
+import type {
+  BackupSpec,
+  ContinuousSpec,
+  Resource,
+  RestoreSpec,
+  SharedBackupSpec,
+} from './resources.ts';
+import { restoreIdOf } from './restore-receipt.ts';
 
 type Input = Omit<MkvPodInput, 'spec' | 'command' | 'options' | 'isReadOnly'>;
 
 /** On the Job of a restore: the hash of the resource's spec. */
 const REQUEST_ANNOTATION = 'matrixkv.io/request-hash';
+
+/** On the pod of a continuous backup, which reads its certificates only when it starts. */
+const CERTIFICATES_ANNOTATION = 'matrixkv.io/certificates-hash';
 
 /** The schedule is the real retry. */
 const BACKUP_RETRIES = 2;
@@ -23,8 +34,13 @@ const BACKUP_RETRIES = 2;
 const RESTORE_RETRIES = 6;
 
 export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
-  const { keep, rate, schedule } = spec;
-  const options = [`--keep=${keep}`, ...(rate === undefined ? [] : [`--rate=${rate}`])];
+  const { schedule } = spec;
+  const options = backupOptions(spec);
+  const onExitCodes = {
+    containerName: MKV_CONTAINER,
+    operator: 'In',
+    values: [INCOMPLETE_EXIT_CODE],
+  };
   const command = ['backup', 'create'];
   const template = mkvPod({ ...input, spec, command, options, isReadOnly: false });
   const annotations = { [HASH_ANNOTATION]: hashOf(template) };
@@ -40,6 +56,8 @@ export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
         spec: {
           activeDeadlineSeconds: spec.timeoutMs / 1000,
           backoffLimit: BACKUP_RETRIES,
+          // The backup exists, and each retry would push an older one out of the retention.
+          podFailurePolicy: { rules: [{ action: 'FailJob', onExitCodes }] },
           template,
         },
       },
@@ -47,14 +65,48 @@ export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
   });
 }
 
+export function followerDeployment(
+  input: Input & { readonly certificatesHash: string },
+  spec: ContinuousSpec,
+): KubeObject {
+  const options = [...backupOptions(spec), `--full-every=${spec.fullEveryMs / 1000}s`];
+  const annotations = {
+    ...part(spec.pod, 'annotations'),
+    [CERTIFICATES_ANNOTATION]: input.certificatesHash,
+  };
+  const template = mkvPod({
+    ...input,
+    spec: { ...spec, pod: { ...spec.pod, annotations } },
+    command: ['backup', 'follow'],
+    options,
+    isReadOnly: false,
+    isService: true,
+  });
+  return workload(input.resource, {
+    kind: KINDS.deployment,
+    spec: {
+      replicas: spec.isSuspended ? 0 : 1,
+      selector: { matchLabels: labelsOf(input.resource) },
+      // The old pod releases its volume. Recreate would also wait for one on an unreachable Node.
+      strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
+      template,
+    },
+  });
+}
+
+function backupOptions({ keep, rate, keyspace }: SharedBackupSpec): readonly string[] {
+  return [`--keep=${keep}`, ...option('rate', rate), ...option('keyspace', keyspace)];
+}
+
 /** It has no deadline, because it blocks nothing and may wait for a Secret or a volume. */
 export function restoreJob(input: Input, spec: RestoreSpec): KubeObject {
   const options = [
     // A pod may be lost between the end of the restore and its own exit.
     '--skip-if-restored',
-    ...(spec.backup === undefined ? [] : [`--backup=${spec.backup}`]),
-    ...(spec.versionsAbove === undefined ? [] : [`--versions-above=${spec.versionsAbove}`]),
+    ...option('backup', spec.backup),
+    ...option('versions-above', spec.versionsAbove),
     ...(spec.skipsUsers ? ['--skip-users'] : []),
+    ...keyspaceOptions(input.resource, spec),
   ];
   const template = mkvPod({ ...input, spec, command: ['restore'], options, isReadOnly: true });
   return workload(input.resource, {
@@ -62,6 +114,22 @@ export function restoreJob(input: Input, spec: RestoreSpec): KubeObject {
     spec: { backoffLimit: RESTORE_RETRIES, template },
     annotations: { [REQUEST_ANNOTATION]: hashOf(input.resource.spec) },
   });
+}
+
+function keyspaceOptions(resource: Resource, { keyspace }: RestoreSpec): readonly string[] {
+  if (keyspace === undefined) return [];
+  return [
+    `--keyspace=${keyspace.name}`,
+    `--restore-id=${restoreIdOf(resource)}`,
+    ...option('as', keyspace.as),
+    ...(keyspace.replaces ? ['--replace'] : []),
+    ...option('at', keyspace.at),
+    ...option('at-revision', keyspace.atRevision),
+  ];
+}
+
+function option(name: string, value: string | number | undefined): readonly string[] {
+  return value === undefined ? [] : [`--${name}=${value}`];
 }
 
 /** Whether a restore's Job has the current spec. One without a hash predates every change. */

@@ -48,7 +48,7 @@ export function isObjectOf(object: KubeObject, resource: KubeObject): boolean {
 }
 
 /** The Service, the Secret and the Certificate. Nodes select the keyspace by this name. */
-export function objectName({ metadata }: KubeObject): string {
+export function objectName({ metadata }: Pick<KubeObject, 'metadata'>): string {
   return `${metadata.name}-etcd`;
 }
 

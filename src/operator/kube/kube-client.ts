@@ -25,6 +25,7 @@ export const KINDS = {
   service: kind('v1', 'Service', 'services'),
   configMap: kind('v1', 'ConfigMap', 'configmaps'),
   serviceAccount: kind('v1', 'ServiceAccount', 'serviceaccounts'),
+  deployment: kind('apps/v1', 'Deployment', 'deployments'),
   statefulSet: kind('apps/v1', 'StatefulSet', 'statefulsets'),
   disruptionBudget: kind('policy/v1', 'PodDisruptionBudget', 'poddisruptionbudgets'),
   secret: kind('v1', 'Secret', 'secrets'),

@@ -25,7 +25,7 @@ const promtool = findProgram('promtool');
 
 const MONITORS_ONLY = served('ServiceMonitor', 'PodMonitor');
 const ALL_CRDS = served('ServiceMonitor', 'PodMonitor', 'PrometheusRule');
-const MONITORS = ['PodMonitor', 'PodMonitor'];
+const MONITORS = ['PodMonitor', 'PodMonitor', 'PodMonitor'];
 const BOTH = [...MONITORS, 'PrometheusRule'];
 
 const MODES: readonly (readonly [when: string, options: string[], kinds: string[]])[] = [
@@ -116,6 +116,14 @@ const OPERATOR = {
   pod_label_app_kubernetes_io_instance: 'matrixkv-operator',
   pod_label_app_kubernetes_io_managed_by: 'Helm',
 };
+const FOLLOWER = {
+  namespace: 'kv',
+  pod_name: 'tenant-backup-0',
+  pod_container_name: 'mkv',
+  pod_container_port_name: 'metrics',
+  pod_label_app_kubernetes_io_name: 'matrixkv-backup',
+  pod_label_app_kubernetes_io_instance: 'tenant',
+};
 const UNRELATED = {
   namespace: 'kv',
   pod_name: 'shop-0',
@@ -131,7 +139,7 @@ const OPERATOR_TARGET = {
 };
 
 suite('relabeling', { skip: helm.skip || promtool.skip, concurrency: true }, () => {
-  test('the PodMonitors select only the client port of running nodes and operators', async () => {
+  test('the PodMonitors select only the metrics of running nodes, operators and backups', async () => {
     const ignored = [
       UNRELATED,
       { ...NODE, pod_container_port_name: 'peer' },
@@ -149,7 +157,7 @@ suite('relabeling', { skip: helm.skip || promtool.skip, concurrency: true }, () 
     ];
     const jobs = await podMonitorJobs();
     const targets = await Promise.all(
-      jobs.map((job) => relabel(job, [NODE, OPERATOR, ...ignored])),
+      jobs.map((job) => relabel(job, [NODE, OPERATOR, FOLLOWER, ...ignored])),
     );
     assert.deepEqual(targets, [
       [{ ...OPERATOR_TARGET, pod: 'operator-0', container: 'operator', endpoint: 'http' }],
@@ -161,6 +169,15 @@ suite('relabeling', { skip: helm.skip || promtool.skip, concurrency: true }, () 
           endpoint: 'http',
           app_kubernetes_io_instance: 'demo',
           app_kubernetes_io_component: 'data',
+        },
+      ],
+      [
+        {
+          namespace: 'kv',
+          instance: 'tenant-backup-0',
+          pod: 'tenant-backup-0',
+          container: 'mkv',
+          endpoint: 'metrics',
         },
       ],
     ]);

@@ -24,6 +24,7 @@ export const ACCEPTED: readonly JsonObject[] = [
   { destination: { s3: { bucket: 'backups', serviceAccountName: 'backup' } } },
   { destination: { persistentVolumeClaim: { claimName: 'backups', path: 'demo' } } },
   { timeZone: 'America/Argentina/Buenos_Aires', rate: '64MiB', timeout: '1h30m', keep: 1 },
+  { keyspace: 'tenant', schedule: undefined, continuous: { fullEvery: '6h' } },
   { pod: { resources: { limits: { cpu: 0.5 } }, tolerations: [{ operator: 'Exists' }] } },
 ];
 
@@ -49,8 +50,23 @@ export const REJECTED: readonly (readonly [change: JsonObject, message: RegExp])
   [{ schedule: '0 0 * * 7' }, /schedule.*a day of the week from 0 to 6/],
   [{ timeZone: 'Europe/Atlantis' }, /timeZone.*tz database/],
   [{ timeZone: '+01:00' }, /timeZone.*tz database/],
+  [{ schedule: undefined }, /either schedule or continuous/],
+  [{ continuous: {} }, /either schedule or continuous/],
+  [{ schedule: undefined, continuous: { fullEvery: '5s' } }, /fullEvery.*at least 1m/],
+  [{ keyspace: 'kv/tenant' }, /spec.keyspace.*name of a MatrixKVKeyspace/],
   [{ keep: 0 }, /spec.keep/],
   [{ rate: '50Mi' }, /spec.rate.*such as 50MB/],
   [{ timeout: '1d' }, /spec.timeout.*such as 30m/],
   [{ pod: { resources: { limits: { memory: '1GB' } } } }, /limits.memory.*a quantity such as/],
+];
+
+export const REJECTED_RESTORES: typeof REJECTED = [
+  [{ as: 'copy' }, /must have keyspace/],
+  [{ replace: true }, /must have keyspace/],
+  [{ at: 'latest' }, /must have keyspace/],
+  [{ atRevision: 7 }, /must have keyspace/],
+  [{ keyspace: 'a', at: 'latest', atRevision: 7 }, /both at and atRevision/],
+  [{ keyspace: 'a', at: '2027-01-03T12:30:00' }, /spec.at.*with its zone/],
+  [{ keyspace: 'a', skipUsers: true }, /only to a cluster/],
+  [{ keyspace: 'a', versionsAbove: 7 }, /only to a cluster/],
 ];

@@ -13,7 +13,14 @@ import { KINDS, type Kind } from '../../../src/operator/kube/kube-client.ts';
 import type { ConfigMap, KubeObject, Pod } from '../../../src/operator/kube/objects.ts';
 import { conditionOf } from '../../../src/operator/model/world.ts';
 import { findProgram, runProgram } from '../../harness/programs.ts';
-import { ACCEPTED, BACKUP, REJECTED, RESTORE, SCHEDULES } from '../crds/backup-definition-cases.ts';
+import {
+  ACCEPTED,
+  BACKUP,
+  REJECTED,
+  REJECTED_RESTORES,
+  RESTORE,
+  SCHEDULES,
+} from '../crds/backup-definition-cases.ts';
 import { type ControlPlane, post, Scenario, startControlPlane } from './operator-harness.ts';
 
 const DEPLOY = join(import.meta.dirname, '../../../deploy');
@@ -48,6 +55,7 @@ suite('Backups and restores on a control plane', { skip: kube.skip || kubectl.sk
   suite('with the CRDs', { concurrency: true }, () => {
     test('the CRDs accept valid specs and explain invalid ones', validate);
     test('the last backup outlives its Job and the operator', keepLastBackup);
+    test('an incomplete backup is recorded, and not retried', recordIncomplete);
     test('the CronJob follows the resource and the cluster', followChanges);
     test('the deadline ends a run whose pod cannot start, and the cause remains', missDeadline);
     test('a corrected spec replaces a Job that cannot start', correctTypos);
@@ -89,13 +97,21 @@ async function validate(t: TestContext): Promise<void> {
   for (const [change, message] of REJECTED) {
     assert.match(await dryRun(KINDS.backup, { ...BACKUP, ...change }), message);
   }
+  for (const [change, message] of REJECTED_RESTORES) {
+    assert.match(await dryRun(KINDS.restore, { ...RESTORE, ...change }), message);
+  }
   for (const schedule of SCHEDULES) {
     assert.equal(await dryRun(KINDS.backup, { ...BACKUP, schedule }), '');
     assert.equal(await dryRun(KINDS.cronJob, { schedule, jobTemplate: { spec: FOREIGN_JOB } }), '');
   }
   assert.match(await dryRun(KINDS.backup, BACKUP, 'a'.repeat(46)), /at most 45 characters/);
   assert.match(await dryRun(KINDS.restore, RESTORE, 'a'.repeat(56)), /at most 55 characters/);
-  const examples = [[KINDS.backup, 'schedule'] as const, [KINDS.restore, 'restore'] as const];
+  const examples = [
+    [KINDS.backup, 'schedule'],
+    [KINDS.backup, 'continuous'],
+    [KINDS.restore, 'restore'],
+    [KINDS.restore, 'restore-keyspace'],
+  ] as const;
   for (const [kind, file] of examples) {
     assert.equal(await dryRun(kind, (await readYaml(`examples/backup/${file}.yaml`))['spec']), '');
   }
@@ -110,6 +126,26 @@ async function validate(t: TestContext): Promise<void> {
   await s.patch(KINDS.backup, 'a', { spec: { cluster: 'demo' } });
   await s.patch(KINDS.backup, 'a/status', { status: { lastBackup: { job: 'first' } } });
   await assert.rejects(s.patch(KINDS.backup, 'a', { spec: { cluster: 'b' } }), /is immutable/);
+  await assert.rejects(s.patch(KINDS.backup, 'a', { spec: { keyspace: 'b' } }), /is immutable/);
+  const continuous = { schedule: null, continuous: {} };
+  await assert.rejects(s.patch(KINDS.backup, 'a', { spec: continuous }), /cannot change between/);
+}
+
+async function recordIncomplete(t: TestContext): Promise<void> {
+  const s = await open(t);
+  await s.create(KINDS.backup, 'nightly', { spec: BACKUP });
+  await untilBackup(s, 'Scheduled');
+  await runNow(s, 'partial');
+  const message = JSON.stringify({ ...RESULT, missingKeyspaces: ['lost'] });
+  await endPod(s, 'partial', { exitCode: 11, message });
+  const incomplete = { kind: KINDS.backup, name: 'nightly', type: 'Incomplete' };
+  assert.match(await untilReason(s, { ...incomplete, reason: 'BackupIncomplete' }), /: lost$/);
+  await run(s, 'wait', 'job/partial', '--for=condition=Failed');
+  assert.equal((await podsOf(s, 'partial')).length, 1);
+  assert.partialDeepStrictEqual((await backupOf(s)).status?.lastBackup, {
+    ...RESULT,
+    incomplete: true,
+  });
 }
 
 async function keepLastBackup(t: TestContext): Promise<void> {

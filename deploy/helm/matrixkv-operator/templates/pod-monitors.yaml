@@ -66,4 +66,34 @@ spec:
           targetLabel: matrixkv_cluster
         # The pod's name is the node's name. Unlike the address, it survives a restart.
         - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ include "operator.fullname" . }}-backups
+  namespace: {{ .Release.Namespace }}
+  labels:
+    {{- include "operator.monitoringLabels" . | nindent 4 }}
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: matrixkv-backup
+  namespaceSelector:
+    {{- if .Values.watchNamespaces }}
+    matchNames:
+      {{- toYaml .Values.watchNamespaces | nindent 6 }}
+    {{- else }}
+    any: true
+    {{- end }}
+  podMetricsEndpoints:
+    # Only the pods of continuous backups have this port.
+    - port: metrics
+      interval: {{ .Values.monitoring.interval }}
+      relabelings:
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_container_name], regex: mkv}
+        # The alert names a backup by its job, which is then the name of the MatrixKVBackup.
+        - action: replace
+          sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
+          targetLabel: job
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
 {{- end }}

@@ -93,6 +93,10 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs]
     verbs: [get, list, watch, create, patch, delete]
+  # A continuous backup runs in a Deployment. OpenShift requires delete to adopt one.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [get, create, patch, delete]
   # The operator patches a Job only to adopt it, and deletes one only if it is stuck or its spec was corrected.
   - apiGroups: [batch]
     resources: [jobs]
@@ -172,6 +176,10 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs]
     verbs: [get, list, watch, create, patch, delete]
+  # A continuous backup runs in a Deployment. OpenShift requires delete to adopt one.
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [get, create, patch, delete]
   # The operator patches a Job only to adopt it, and deletes one only if it is stuck or its spec was corrected.
   - apiGroups: [batch]
     resources: [jobs]
@@ -439,6 +447,40 @@ spec:
           sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
           targetLabel: matrixkv_cluster
         # The pod's name is the node's name. Unlike the address, it survives a restart.
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+---
+# Source: matrixkv-operator/templates/pod-monitors.yaml
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: matrixkv-operator-backups
+  namespace: matrixkv-system
+  labels:
+    app.kubernetes.io/instance: matrixkv-operator
+    app.kubernetes.io/managed-by: Helm
+    app.kubernetes.io/name: matrixkv-operator
+    app.kubernetes.io/part-of: matrixkv
+    app.kubernetes.io/version: 0.1.0
+    helm.sh/chart: matrixkv-operator-0.1.0
+    release: prometheus
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: matrixkv-backup
+  namespaceSelector:
+    matchNames:
+      - orders
+      - carts
+  podMetricsEndpoints:
+    # Only the pods of continuous backups have this port.
+    - port: metrics
+      interval: 30s
+      relabelings:
+        - {action: keep, sourceLabels: [__meta_kubernetes_pod_container_name], regex: mkv}
+        # The alert names a backup by its job, which is then the name of the MatrixKVBackup.
+        - action: replace
+          sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
+          targetLabel: job
         - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml

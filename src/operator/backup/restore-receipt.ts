@@ -1,0 +1,35 @@
+// Records the restore of a keyspace in a ConfigMap that belongs to the cluster. It outlives the
+// MatrixKVRestore, so a resource that a GitOps tool deletes and creates again does not roll the
+// keyspace back once more. The keyspace itself remembers only its last restore.
+
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import { referenceTo } from '../cluster/ownership.ts';
+import { KINDS } from '../kube/kube-client.ts';
+import type { ConfigMap } from '../kube/objects.ts';
+import { hashOf } from '../objects/hash.ts';
+import { labelsOf, workloadName } from './names.ts';
+import type { MatrixKVRestore, Success } from './resources.ts';
+
+/** It covers the name and what is restored, but neither the uid nor how the pod gets the backup. */
+export function restoreIdOf({ metadata, spec = {} }: MatrixKVRestore): string {
+  const { cluster, keyspace, as, backup, at, atRevision } = spec;
+  return hashOf({ name: metadata.name, cluster, keyspace, as, backup, at, atRevision });
+}
+
+export function receiptName(resource: MatrixKVRestore): string {
+  return `${workloadName(resource)}-${restoreIdOf(resource)}`;
+}
+
+export function receiptOf(
+  resource: MatrixKVRestore,
+  { cluster, restored }: { readonly cluster: MatrixKVCluster; readonly restored: Success },
+): ConfigMap {
+  const { apiVersion, kind } = KINDS.configMap;
+  const metadata = {
+    name: receiptName(resource),
+    namespace: resource.metadata.namespace ?? 'default',
+    labels: labelsOf(resource),
+    ownerReferences: [referenceTo(cluster)],
+  };
+  return { apiVersion, kind, metadata, data: { restored: JSON.stringify(restored) } };
+}
