@@ -40,10 +40,15 @@ export async function createSecrets(namespace: string): Promise<void> {
   }
 }
 
-export async function applyExample(file: string, namespace: string, spec: object): Promise<void> {
+export async function applyExample(
+  file: string,
+  namespace: string,
+  spec: object,
+  name?: string,
+): Promise<void> {
   const url = new URL(`../../deploy/examples/backup/${file}.yaml`, import.meta.url);
   const example = parse(await readFile(url, 'utf8'));
-  const metadata = { ...example.metadata, namespace };
+  const metadata = { name: name ?? example.metadata.name, namespace };
   await apply({ ...example, metadata, spec: { ...example.spec, ...spec } });
 }
 

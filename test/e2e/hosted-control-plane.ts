@@ -51,11 +51,26 @@ export class HostedControlPlane {
     const spec = { selector: { app: `${keyspace}-kube-apiserver` }, ports: [{ port: 6443 }] };
     await apply({ apiVersion: 'v1', kind: 'Service', metadata, spec });
     await startPod(keyspace, await apiServerOf(keyspace));
+    const plane = new HostedControlPlane(keyspace);
+    await plane.startControllers();
+    return plane;
+  }
+
+  async startControllers(): Promise<void> {
     const name = 'kube-controller-manager';
     const command = [name, `--kubeconfig=${FILES}/kubeconfig`, '--secure-port=0'];
     const image = `registry.k8s.io/${name}:${VERSION}`;
-    await startPod(keyspace, { containers: [{ name, command, image }] });
-    return new HostedControlPlane(keyspace);
+    await startPod(this.keyspace, { containers: [{ name, command, image }] });
+  }
+
+  async stopControllers(): Promise<void> {
+    await kubectl('delete', 'pod', `${this.keyspace}-kube-controller-manager`, '-n', NAMESPACE);
+  }
+
+  /** Runs kubectl as an administrator of this control plane. */
+  kubectl(...args: readonly string[]): Promise<string> {
+    const pod = [`${this.keyspace}-kube-apiserver`, '-n', NAMESPACE];
+    return kubectl('exec', ...pod, '--', 'kubectl', `--kubeconfig=${FILES}/kubeconfig`, ...args);
   }
 
   /** Each writer pauses for `paceMs` between its objects. */
@@ -89,7 +104,7 @@ export class HostedControlPlane {
   }
 
   /** Stops the load, and asserts that no acknowledged write and no event was lost. */
-  async finishLoad(context: TestContext): Promise<void> {
+  async finishLoad(context: TestContext): Promise<ObjectLoadReport> {
     const stop = ['node', '--eval', 'process.kill(1, "SIGTERM")'];
     await kubectl('exec', `${this.keyspace}-load`, '-n', NAMESPACE, '--', ...stop);
     const find = async (): Promise<string> => /^\{.*\}$/m.exec(await this.#readLog())?.[0] ?? '';
@@ -104,14 +119,15 @@ export class HostedControlPlane {
     context.diagnostic(`checked: ${acknowledged} writes, ${events} events`);
     context.diagnostic(`failed requests: ${failures} ${lastFailure}`);
     context.diagnostic(
-      `controller manager restarts: ${await this.#restartsOf('kube-controller-manager')}`,
+      `controller manager restarts: ${await this.restartsOf('kube-controller-manager')}`,
     );
     assert.deepEqual(report.violations, []);
     assert.ok(acknowledged > 0, lastFailure);
-    assert.equal(await this.#restartsOf('kube-apiserver'), 0);
+    assert.equal(await this.restartsOf('kube-apiserver'), 0);
+    return report;
   }
 
-  async #restartsOf(container: string): Promise<number | undefined> {
+  async restartsOf(container: string): Promise<number | undefined> {
     const { status } = await look<Pod>(`${PODS}/${this.keyspace}-${container}`);
     return status.containerStatuses?.[0]?.restartCount;
   }

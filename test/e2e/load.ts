@@ -54,7 +54,10 @@ export async function underLoad(
 }
 
 /** Saves diagnostics if `act` fails. */
-export async function withEvidence(context: TestContext, act: () => Promise<void>): Promise<void> {
+export async function withEvidence(
+  context: TestContext,
+  act: () => Promise<unknown>,
+): Promise<void> {
   try {
     await act();
   } catch (error) {

@@ -28,6 +28,8 @@ export const SCENARIOS = {
   tls: 'TLS is turned on, renewed, given a new authority and turned off without a failed operation',
   backup: 'a scheduled, encrypted backup outlives its namespace, and is restored into another',
   keyspace: 'a hosted Kubernetes loses nothing when its keyspace loses a pod and its volume',
+  'point-in-time':
+    'a hosted Kubernetes gets a deleted namespace back, and its neighbor sees no error',
   artifacts: 'the chart and install.yaml of npm run release install its image',
   uninstall: 'clusters outlive the operator and its chart',
   endurance: 'a cluster with two hosted control planes survives hours of random faults',

@@ -82,7 +82,7 @@ test('a cluster survives hours of faults', { skip }, async (context) => {
     say(`The plots are in ${plots.file}`);
     const faults = await runRounds(context, plots);
 
-    const check = (name: string, act: (context: TestContext) => Promise<void>): Promise<void> =>
+    const check = (name: string, act: (context: TestContext) => Promise<unknown>): Promise<void> =>
       context.test(name, (inner) => withEvidence(inner, () => act(inner)));
     for (const plane of planes) {
       await check(`the control plane on ${plane.keyspace} has lost nothing`, (inner) =>

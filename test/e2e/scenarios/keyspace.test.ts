@@ -21,7 +21,8 @@ import {
   untilWhole,
 } from '../database.ts';
 import { HostedControlPlane } from '../hosted-control-plane.ts';
-import { type Condition, kubectl, look } from '../kubernetes.ts';
+import { untilKeyspaceReady } from '../keyspaces.ts';
+import { kubectl } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
 import { killProgram } from '../machines.ts';
 import { connectFromOutside, outsideTls, readNodeAddress } from '../outside.ts';
@@ -33,7 +34,6 @@ import { readSecret } from '../tls-checks.ts';
 const EXAMPLE = fileURLToPath(
   new URL('../../../deploy/examples/keyspace/tenant.yaml', import.meta.url),
 );
-const RESOURCE = `/apis/matrixkv.io/v1alpha1/namespaces/${NAMESPACE}/matrixkvkeyspaces/tenant`;
 const WAIT = { withinMs: 300_000, pollMs: 3_000 };
 
 test('Kubernetes runs on a keyspace whose leader loses its pod and volume', async (context) => {
@@ -69,13 +69,7 @@ test('Kubernetes runs on a keyspace whose leader loses its pod and volume', asyn
 async function createKeyspace(): Promise<number> {
   const before = incarnationsOf(await allPods());
   await kubectl('apply', '-n', NAMESPACE, '-f', EXAMPLE);
-  const tookMs = await until({ what: 'the keyspace is ready', ...WAIT }, async () => {
-    // The kubelet updates mounted files about once a minute, and whenever their pod changes.
-    const annotation = `matrixkv.io/e2e-refresh=${Date.now()}`;
-    await kubectl('annotate', 'pods', '--all', '--overwrite', '-n', NAMESPACE, annotation);
-    const { status } = await look<{ status: { conditions?: readonly Condition[] } }>(RESOURCE);
-    return status.conditions?.[0]?.status === 'True' ? '' : JSON.stringify(status);
-  });
+  const tookMs = await untilKeyspaceReady('tenant');
   assert.deepEqual(incarnationsOf(await allPods()), before);
   return tookMs;
 }

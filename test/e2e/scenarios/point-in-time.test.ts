@@ -1,0 +1,185 @@
+// One of two hosted control planes returns to the moment before a namespace was deleted, as in
+// docs/operate/kubernetes-backup.md. The other one is under load meanwhile.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { conditionOf } from '../../../src/operator/model/world.ts';
+import { BUCKET } from '../../cli/backup/seaweed.ts';
+import {
+  applyExample,
+  createSecrets,
+  locationOf,
+  PREFIX,
+  SKIP_WITHOUT_S3,
+  startS3,
+  untilStatus,
+} from '../backups.ts';
+import { createDatabase, deleteDatabase, NAME, NAMESPACE, untilTrue } from '../database.ts';
+import { HostedControlPlane } from '../hosted-control-plane.ts';
+import { untilKeyspaceReady } from '../keyspaces.ts';
+import { apply, kubectl, podsOf, readText } from '../kubernetes.ts';
+import { seconds, withEvidence } from '../load.ts';
+import { readSecret } from '../tls-checks.ts';
+
+const KEYSPACES = ['tenant', 'neighbor'];
+const WAIT_MS = 240_000;
+
+test('one resource brings a deleted namespace back, and the neighbor sees no error', {
+  skip: SKIP_WITHOUT_S3,
+}, async (context) => {
+  const s3 = await startS3();
+  context.after(() => s3.close());
+  await withEvidence(context, async () => {
+    await createDatabase({ prophetPods: 1, dataPods: 3, tls: {} });
+    await createKeyspaces();
+    await createSecrets(NAMESPACE);
+    await applyExample('continuous', NAMESPACE, { destination: locationOf(s3) });
+    const [tenant, neighbor] = await Promise.all([
+      HostedControlPlane.start('tenant'),
+      HostedControlPlane.start('neighbor'),
+    ]);
+    await untilFollowing();
+    await neighbor.startLoad({ paceMs: 200 });
+    await neighbor.untilScaled();
+    const secret = await readSecret('tenant-etcd');
+
+    await fillShop(tenant);
+    const objects = await readShop(tenant);
+    const spec = { source: locationOf(s3), at: await savedMoment() };
+    await tenant.kubectl('delete', 'namespace', 'shop', '--timeout=120s');
+    assert.deepEqual(await readShop(tenant), []);
+
+    const start = performance.now();
+    assert.equal(await restore('first', spec), 'Restored');
+    // The garbage collector remembers deleted owners, so it may delete their dependents once more.
+    await untilShopHas(
+      tenant,
+      objects.filter((line) => !/^(ReplicaSet|Pod) /.test(line)),
+    );
+    context.diagnostic(`the objects are back after ${seconds(performance.now() - start)}`);
+    await untilControllersWork(tenant);
+
+    // A GitOps tool may delete the resource and create it again.
+    await kubectl('delete', 'mkvrestore', 'first', '-n', NAMESPACE);
+    assert.equal(await restore('first', spec), 'RestoredEarlier');
+    await tenant.kubectl('get', 'namespace', 'later');
+
+    await tenant.stopControllers();
+    assert.equal(await restore('second', spec), 'Restored');
+    await tenant.startControllers();
+    await untilControllersWork(tenant);
+    await untilShopHas(tenant, objects);
+
+    assert.deepEqual(await readSecret('tenant-etcd'), secret);
+    assert.equal(await tenant.restartsOf('kube-apiserver'), 0);
+    const { failures, lastFailure } = await neighbor.finishLoad(context);
+    assert.equal(failures, 0, lastFailure);
+    await kubectl('delete', 'mkvkeyspace', ...KEYSPACES, '-n', NAMESPACE, '--timeout=60s');
+    await deleteDatabase();
+  });
+});
+
+async function createKeyspaces(): Promise<void> {
+  for (const name of KEYSPACES) {
+    const kind = { apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVKeyspace' };
+    await apply({ ...kind, metadata: { name, namespace: NAMESPACE }, spec: { cluster: NAME } });
+  }
+  for (const name of KEYSPACES) await untilKeyspaceReady(name);
+}
+
+async function untilFollowing(): Promise<void> {
+  await untilStatus(
+    NAMESPACE,
+    'backups/tenant',
+    (status) => conditionOf({ status }, 'Ready')?.reason === 'Following',
+  );
+  const [pod] = await podsOf(NAMESPACE, 'app.kubernetes.io/name=matrixkv-backup');
+  const path = `/api/v1/namespaces/${NAMESPACE}/pods/${pod?.metadata.name}:9090/proxy/metrics`;
+  await untilTrue('the pod reports its lag', {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      const metrics = await readText(path);
+      return metrics.includes('lag_seconds{keyspace="tenant"}') ? '' : metrics;
+    },
+  });
+}
+
+/** Returns the current time, once the location covers it. */
+async function savedMoment(): Promise<string> {
+  const follower = ['exec', 'deployment/tenant-backup', '-n', NAMESPACE, '--'];
+  const restore = ['mkv', 'restore', `s3://${BUCKET}/${PREFIX}`, '--key-file=/mnt/encryption/key'];
+  const at = new Date().toISOString();
+  await untilTrue(`the backup covers ${at}`, {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      await kubectl(
+        ...follower,
+        ...restore,
+        '--keyspace=tenant',
+        '--replace',
+        `--at=${at}`,
+        '--dry-run',
+      );
+      return '';
+    },
+  });
+  return at;
+}
+
+async function fillShop(tenant: HostedControlPlane): Promise<void> {
+  await tenant.kubectl('create', 'namespace', 'shop');
+  const create = (...args: string[]): Promise<string> =>
+    tenant.kubectl('create', '-n', 'shop', ...args);
+  await create('configmap', 'prices', '--from-literal=apple=3');
+  await create('secret', 'generic', 'payment', '--from-literal=account=42');
+  await create('deployment', 'web', '--image=none', '--replicas=2');
+  await untilTrue('the Deployment has its pods', {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      const pods = (await readShop(tenant)).filter((line) => line.startsWith('Pod '));
+      return pods.length === 2 ? '' : `${pods.length} pods`;
+    },
+  });
+}
+
+/** The uid shows that an object was restored, and not created again by a controller. */
+async function readShop(tenant: HostedControlPlane): Promise<readonly string[]> {
+  const kinds = 'configmaps,secrets,deployments,replicasets,pods';
+  const output =
+    '-o=jsonpath={range .items[*]}{.kind} {.metadata.name} {.metadata.uid} {.data}|{end}';
+  return (await tenant.kubectl('get', kinds, '-n', 'shop', output)).split('|').slice(0, -1);
+}
+
+function untilShopHas(tenant: HostedControlPlane, objects: readonly string[]): Promise<number> {
+  return untilTrue('the objects are back', {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      const found = await readShop(tenant);
+      return objects.filter((line) => !found.includes(line)).join();
+    },
+  });
+}
+
+/** Returns the reason of the condition Complete. */
+async function restore(name: string, spec: object): Promise<string | undefined> {
+  await applyExample('restore-keyspace', NAMESPACE, spec, name);
+  const status = await untilStatus(
+    NAMESPACE,
+    `restores/${name}`,
+    ({ phase }) => phase === 'Completed',
+  );
+  return conditionOf({ status }, 'Complete')?.reason;
+}
+
+/** A controller gives each new namespace a ServiceAccount. */
+async function untilControllersWork(tenant: HostedControlPlane): Promise<void> {
+  await tenant.kubectl('create', 'namespace', 'later');
+  await tenant.kubectl(
+    'wait',
+    '--for=create',
+    'serviceaccount/default',
+    '-n',
+    'later',
+    '--timeout=120s',
+  );
+}
