@@ -12,8 +12,12 @@ function changesOf(...responses: { revisions: number[]; fragment?: boolean }[]) 
     return WatchResponse.decode(WatchResponse.encode({ events, fragment }));
   };
   const changes = new SourceChanges({ next, [Symbol.dispose]() {} }, 1);
-  return async (goal: number) =>
-    (await Array.fromAsync(changes.upTo(goal))).flat().map(({ modRevision }) => modRevision);
+  return async (goal: number) => {
+    const revisions: number[] = [];
+    for await (const some of changes.upTo(goal))
+      revisions.push(...some.map((kv) => kv.modRevision));
+    return revisions;
+  };
 }
 
 test('the changes end exactly at the revision, even if it spans fragments', async () => {
