@@ -39,7 +39,11 @@ const SETTINGS = ['quotaBytes', 'retentionMs', 'maxRequestBytes', 'maxTxnOps'];
 const JSON_BYTES_MAX = 4096;
 
 export function keyspaceRoutes(keyspaces: KeyspaceService): Route[] {
-  return [...administrationRoutes(keyspaces), ...contentRoutes(keyspaces), ...moveRoutes(keyspaces)];
+  return [
+    ...administrationRoutes(keyspaces),
+    ...contentRoutes(keyspaces),
+    ...moveRoutes(keyspaces),
+  ];
 }
 
 function administrationRoutes(keyspaces: KeyspaceService): Route[] {
@@ -203,7 +207,8 @@ function moveRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces/{name}/amend',
       permission: 'admin',
-      summary: 'Replaces or deletes leases and keys of a loading keyspace: ?source=&sequence=&revision=',
+      summary:
+        'Replaces or deletes leases and keys of a loading keyspace: ?source=&sequence=&revision=',
       query: ['source', 'sequence', 'revision'],
       bodyBytesMax: CONTENT_BYTES_MAX,
       handle: async (request) => {
@@ -211,7 +216,10 @@ function moveRoutes(keyspaces: KeyspaceService): Route[] {
         const [sequence, revision] = [query.integer('sequence'), query.integer('revision')];
         if (!sequence || revision === undefined)
           throw invalid('Parameters sequence, from 1, and revision are required');
-        await keyspaces.amend({ ...loadOf(request), sequence, revision, ...readContent(body) }, context);
+        await keyspaces.amend(
+          { ...loadOf(request), sequence, revision, ...readContent(body) },
+          context,
+        );
         return emptyResponse(204);
       },
     },
