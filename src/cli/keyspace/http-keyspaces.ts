@@ -83,8 +83,7 @@ export function httpKeyspaceService(
       await call({ method: 'POST', path: `${pathOf(name)}/give-up` }, limit);
     },
     read: async ({ name, after }, limit) => {
-      const query =
-        after && `?revision=${after.revision}&after=${escaped(after.lastKey)}`;
+      const query = after && `?revision=${after.revision}&after=${escaped(after.lastKey)}`;
       const body = await call({ method: 'GET', path: `${pathOf(name)}/keys${query ?? ''}` }, limit);
       return decode(() => decodeKeyspacePage(body));
     },
