@@ -12,7 +12,10 @@ import type { WantedMoment } from '../../../src/lib/backup/continuous/find-momen
 import { basesOf, findPeriods } from '../../../src/lib/backup/continuous/periods.ts';
 import { listBackups } from '../../../src/lib/backup/list-backups.ts';
 import { pruneBackups } from '../../../src/lib/backup/prune-backups.ts';
-import type { KeyspaceRestoreOptions } from '../../../src/lib/backup/restore/restore-keyspace.ts';
+import {
+  type KeyspaceRestoreOptions,
+  restoreKeyspace,
+} from '../../../src/lib/backup/restore/restore-keyspace.ts';
 import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { verifyBackup } from '../../../src/lib/backup/verify-backup.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
@@ -323,6 +326,22 @@ test('a follower does not stall at a corrupt segment', async (t) => {
   await world.put('key', 'third');
   await second.stop();
   assert.deepEqual(await pairsAt('latest'), ['key=third']);
+});
+
+test('a backup of one page does not take the leases of a replacement', async () => {
+  await world.put('key', 'replacement');
+  await world.backUpOnly(['k']);
+  await world.call(Lease.methods.leaseGrant, { ID: 7n, TTL: 1000 });
+  await world.call(KV.methods.txn, { success: [putOf('key', 'leased', 7n)] });
+  let replaced: Promise<unknown> | undefined;
+  const keyspaces = world.intercepted((method) => {
+    if (method !== 'leases') return undefined;
+    replaced ??= restoreKeyspace({ ...context, keyspace: 'k', replace: true });
+    return replaced;
+  });
+  await world.backUpOnly(['k'], { keyspaces });
+  await world.restoreOne({ as: 'copy' });
+  assert.deepEqual(await world.pairs({ keyspace: 'copy' }), ['key=replacement']);
 });
 
 test('an interrupted replacement leaves the old content, and resumes', async (t) => {

@@ -98,6 +98,11 @@ export async function copyKeyspace(
     action: `read the leases of keyspace ${name}`,
     call: (call) => copy.keyspaces.leases(name, call),
   }).catch(rethrowAsChange);
+  if (first.isLast) {
+    // Only a later page shows that the leases are not those of a replacement, or of a new keyspace.
+    const lastKey = first.keys.at(-1)?.key ?? EMPTY;
+    await readPage(copy, { name, after: { revision: first.revision, lastKey } });
+  }
   const ttls = new Map(leases.map(({ id, ttlSeconds }) => [id, ttlSeconds]));
   const chunks = await storeChunks(copy, {
     range: ALL_KEYS,
