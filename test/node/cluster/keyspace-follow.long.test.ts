@@ -328,6 +328,13 @@ test('a follower does not stall at a corrupt segment', async (t) => {
   assert.deepEqual(await pairsAt('latest'), ['key=third']);
 });
 
+test('a restore to a time without the key does not report corruption', async (t) => {
+  const follower = await follow(t);
+  const at = now();
+  await follower.stop();
+  await assert.rejects(pairsAt({ at }, { key: undefined }), { code: 'INVALID_ARGUMENT' });
+});
+
 test('a backup of one page does not take the leases of a replacement', async () => {
   await world.put('key', 'replacement');
   await world.backUpOnly(['k']);

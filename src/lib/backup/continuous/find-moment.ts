@@ -5,6 +5,7 @@ import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { BackupContext } from '../context.ts';
+import { keyMismatch } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
 import { readSegment, type StoredSegment } from '../location/segments.ts';
 import { hasSeveralClusters } from '../retention/cluster-instances.ts';
@@ -48,6 +49,9 @@ export async function findMoment(context: BackupContext, query: MomentQuery): Pr
     const text = `${context.store.location} has changes of keyspace ${keyspace} from several clusters: choose the backup to start from with --backup`;
     throw new MatrixError('INVALID_ARGUMENT', text);
   }
+  // Otherwise a segment would be reported as corrupt.
+  const mismatch = origins.map((backup) => keyMismatch(backup, context.key)).findLast(Boolean);
+  if (mismatch !== undefined) throw mismatch;
   const { revision, at } = await resolve(context, { period, moment });
   const base = period.bases.findLast((one) => one.revision <= revision);
   const found = { base: must(base, 'A period must start at a backup'), revision, at };
