@@ -10,6 +10,7 @@ import {
 } from '../../../src/lib/backup/continuous/continuous-backup.ts';
 import type { WantedMoment } from '../../../src/lib/backup/continuous/find-moment.ts';
 import { basesOf, findPeriods } from '../../../src/lib/backup/continuous/periods.ts';
+import { segmentObject } from '../../../src/lib/backup/format/object-names.ts';
 import { listBackups } from '../../../src/lib/backup/list-backups.ts';
 import { pruneBackups } from '../../../src/lib/backup/prune-backups.ts';
 import {
@@ -326,6 +327,25 @@ test('a follower does not stall at a corrupt segment', async (t) => {
   await world.put('key', 'third');
   await second.stop();
   assert.deepEqual(await pairsAt('latest'), ['key=third']);
+});
+
+test('the latest moment is not an earlier one', async (t) => {
+  const follower = await follow(t);
+  const revisions: number[] = [];
+  for (const value of 'abc') {
+    revisions.push(await world.put('key', value));
+    await cluster.run(SAVED_MS);
+  }
+  await follower.stop();
+  const { segments } = must((await periods())[0], 'A period must exist').chain;
+  const lost = segments.find(({ to }) => to.revision - 1 === revisions[1]);
+  store.objects.delete(segmentObject(must(lost, 'A segment must end with the second put')));
+  const text = new RegExp(`are missing.* --at-revision ${revisions[0]}$`);
+  await assert.rejects(pairsAt('latest'), { reason: 'missing', text });
+
+  await world.put('key', 'unfollowed');
+  await world.backUpOnly(['k']);
+  assert.deepEqual(await pairsAt('latest'), ['key=unfollowed']);
 });
 
 test('a restore to a time without the key does not report corruption', async (t) => {

@@ -4,8 +4,10 @@ import { comparePositions, positionAfter } from '../../api/keyspace/change-servi
 import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { BackupError } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import { keyMismatch } from '../format/manifest.ts';
+import { historyPrefix } from '../format/object-names.ts';
 import { listBackups } from '../list-backups.ts';
 import { readSegment, type StoredSegment } from '../location/segments.ts';
 import { hasSeveralClusters } from '../retention/cluster-instances.ts';
@@ -44,7 +46,8 @@ export async function findMoment(context: BackupContext, query: MomentQuery): Pr
   const covering = periods.filter((period) => covers(period, moment));
   const period = covering.at(-1);
   if (period === undefined) throw notCovered(context, { ...query, periods });
-  const origins = covering.flatMap((one) => one.bases.map(({ backup }) => backup));
+  const usable = moment === 'latest' ? bases : covering.flatMap((one) => one.bases);
+  const origins = usable.map(({ backup }) => backup);
   if (hasSeveralClusters(origins)) {
     const text = `${context.store.location} has changes of keyspace ${keyspace} from several clusters: choose the backup to start from with --backup`;
     throw new MatrixError('INVALID_ARGUMENT', text);
@@ -52,10 +55,24 @@ export async function findMoment(context: BackupContext, query: MomentQuery): Pr
   // Otherwise a segment would be reported as corrupt.
   const mismatch = origins.map((backup) => keyMismatch(backup, context.key)).findLast(Boolean);
   if (mismatch !== undefined) throw mismatch;
+  if (moment === 'latest') {
+    const newest = must(bases.at(-1), 'A period must start at a backup');
+    // No follower has continued it.
+    if (newest.revision > period.last.revision)
+      return { base: newest, revision: newest.revision, at: undefined, segments: [] };
+    checkComplete(period);
+  }
   const { revision, at } = await resolve(context, { period, moment });
   const base = period.bases.findLast((one) => one.revision <= revision);
   const found = { base: must(base, 'A period must start at a backup'), revision, at };
   return { ...found, segments: segmentsBetween(period.chain.segments, found) };
+}
+
+/** A lost segment or manifest must not turn the latest moment into an earlier one. */
+function checkComplete({ keyspace, last, chain: { beyond } }: Period): void {
+  if (beyond === undefined) return;
+  const text = `The changes of keyspace ${keyspace} after revision ${last.revision} are missing until ${formatTime(beyond.firstAt)}, so the later ones are unusable. Restore the earlier ones with --at-revision ${last.revision}`;
+  throw new BackupError(text, { reason: 'missing', object: historyPrefix(beyond) });
 }
 
 /** Leaves out the segments that add no change. */

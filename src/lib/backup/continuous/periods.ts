@@ -23,6 +23,8 @@ export interface Chain {
   /** Ordered by their start. */
   readonly segments: readonly StoredSegment[];
   readonly end: ChangePosition;
+  /** The first segment after the gap. */
+  readonly beyond: StoredSegment | undefined;
 }
 
 export interface Period {
@@ -48,11 +50,11 @@ export function chainFrom({ revision }: Mark, listed: readonly StoredSegment[]):
   const segments: StoredSegment[] = [];
   let end = start;
   for (const segment of listed) {
-    if (comparePositions(segment.from, end) > 0) break;
+    if (comparePositions(segment.from, end) > 0) return { segments, end, beyond: segment };
     if (comparePositions(segment.to, start) >= 0) segments.push(segment);
     if (comparePositions(segment.to, end) > 0) end = segment.to;
   }
-  return { segments, end };
+  return { segments, end, beyond: undefined };
 }
 
 /** It lists the segments of one keyspace at a time, so a caller need not hold all of them. */

@@ -20,8 +20,7 @@ export async function verifyChanges(
 ): Promise<VerifiedChanges | undefined> {
   const history = historyPrefix(base);
   const next = bases.find((one) => historyPrefix(one) === history && one.at > base.at);
-  const listed = await listSegments(context, base);
-  const chain = chainFrom(base, listed);
+  const chain = chainFrom(base, await listSegments(context, base));
   const own = chain.segments.filter(
     ({ from, firstAt }) =>
       next === undefined || from.revision <= next.revision || firstAt < next.at,
@@ -30,7 +29,7 @@ export async function verifyChanges(
   for await (const { to } of readSegments(context, own)) {
     lastRevision = Math.max(lastRevision, to.revision - 1);
   }
-  const beyond = listed[chain.segments.length];
+  const { beyond } = chain;
   const reachesNext = next !== undefined && next.revision < chain.end.revision;
   // After a gap that a follower has noticed, it starts a new chain.
   if (beyond !== undefined && !reachesNext && !(await readSegment(context, beyond)).isFirst) {
