@@ -17,7 +17,15 @@ import {
   policyOf,
   watchAll,
 } from './content.ts';
-import { etcdOf, KEYSPACES_FILE, keyspacesOf, LEASE_ID, putMany } from './keyspace-content.ts';
+import {
+  etcdOf,
+  KEYSPACES_FILE,
+  keyspacesOf,
+  LEASE_ID,
+  putMany,
+  send,
+  UNFINISHED,
+} from './keyspace-content.ts';
 
 const TALLY = join('node0', 'db', 'TALLY');
 
@@ -81,10 +89,10 @@ async function assertLeaseAndHistory(cluster: LocalCluster, format: number): Pro
   assert.deepEqual(changed.sort(), wanted.sort());
 }
 
-async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
+async function assertKeyspaces(cluster: LocalCluster, format: number): Promise<void> {
   const url = cluster.url(0);
   const expected = JSON.parse(readFileSync(join(cluster.directory, KEYSPACES_FILE), 'utf8'));
-  assert.equal(expected.length, 2);
+  assert.equal(expected.length, format >= 16 ? 3 : 2);
   // A later release may add fields to the status.
   const statusless = (all: object[]) => all.map((one) => ({ ...one, status: undefined }));
   const found = await keyspacesOf(url);
@@ -98,9 +106,15 @@ async function assertKeyspaces(cluster: LocalCluster): Promise<void> {
   await etcd('lease/revoke', { ID: LEASE_ID });
   const { header, kvs } = await etcd('kv/range', { key: btoa('leased') });
   assert.deepEqual([header.revision, kvs], [String(revision + 1), undefined]);
+  const created = await send(`${url}/v1/keyspaces`, { body: '{"name":"deleted"}' });
+  assert.ok((await created.json()).compactedRevision > 2);
+  if (format < 16) return;
+  await send(`${url}/v1/keyspaces/tenant/open?source=${UNFINISHED}`, {});
+  const replaced = await etcdOf(url, 'tenant')('kv/range', { key: btoa('a') });
+  assert.equal(atob(replaced.kvs[0].value), UNFINISHED);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
@@ -110,7 +124,7 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15]) {
       const restore = format >= 6 ? { state: 'restored', backupId: 'sample' } : { state: 'in-use' };
       assert.deepEqual(await (await fetch(`${cluster.url(0)}/v1/restore`)).json(), restore);
       if (format >= 8) await assertLeaseAndHistory(cluster, format);
-      if (format >= 10) await assertKeyspaces(cluster);
+      if (format >= 10) await assertKeyspaces(cluster, format);
       if (format >= 15) await putMany(cluster.url(0));
       if (format >= 14) {
         // The key is in the last range that an unfinished transaction had locked.

@@ -9,6 +9,9 @@ export const KEYSPACES_FILE = 'keyspaces.json';
 /** It needs all 63 bits. */
 export const LEASE_ID = '9000000000000000001';
 
+/** The source of the replacement that is still loading. */
+export const UNFINISHED = 'unfinished';
+
 /** No lease of the sample expires, however old the archive is. */
 const TTL_SECONDS = 2 ** 32;
 const ALL = { key: 'AA==', range_end: 'AA==' };
@@ -54,6 +57,32 @@ export async function raiseLimits(url: string): Promise<void> {
   const body = JSON.stringify({ maxRequestBytes: 2 ** 22, maxTxnOps: 200 });
   await send(`${url}/v1/keyspaces/restored/configure`, { body });
   await putMany(url);
+}
+
+/** Leaves a dropped shard, and a read-only keyspace with a finished and a loading replacement. */
+export async function writeTenant(url: string): Promise<void> {
+  const admin = (path: string, json: object) =>
+    send(`${url}/v1/keyspaces${path}`, { body: JSON.stringify(json) });
+  await admin('', { name: 'tenant', retentionMs: 0 });
+  await etcdOf(url, 'tenant')('kv/put', pair('a', 'replaced'));
+  await until(
+    { what: 'the shard of a deleted keyspace is dropped', withinMs: 60_000 },
+    async () => {
+      const text = await (await send(`${url}/v1/shards`, { method: 'GET' })).text();
+      return text.includes('"deleted"') ? text : '';
+    },
+  );
+  for (const source of ['finished', UNFINISHED]) {
+    await admin('', { name: 'tenant', replace: true, from: { source, revision: 40 } });
+    const versions = { createRevision: 7, modRevision: 9, version: 2 };
+    const content = encodeKeyspaceContent({
+      leases: [{ id: 5n, ttlSeconds: TTL_SECONDS }],
+      keys: [{ key: utf8('a'), value: utf8(source), ...versions, lease: 5n }],
+    });
+    await send(`${url}/v1/keyspaces/tenant/load?source=${source}`, { body: Buffer.from(content) });
+    if (source !== UNFINISHED) await send(`${url}/v1/keyspaces/tenant/open?source=${source}`, {});
+  }
+  await admin('/tenant/configure', { readOnly: true });
 }
 
 /** One transaction of 200 puts. */
@@ -118,7 +147,7 @@ function pair(key: string, value: string): object {
   return { key: btoa(key), value: btoa(value) };
 }
 
-async function send(url: string, init: RequestInit): Promise<Response> {
+export async function send(url: string, init: RequestInit): Promise<Response> {
   const response = await fetch(url, { method: 'POST', ...init });
   if (!response.ok) throw new Error(`${url}: ${response.status} ${await response.text()}`);
   return response;

@@ -30,7 +30,13 @@ import {
   policyOf,
   watchAll,
 } from './content.ts';
-import { KEYSPACES_FILE, keyspacesOf, raiseLimits, writeKeyspaces } from './keyspace-content.ts';
+import {
+  KEYSPACES_FILE,
+  keyspacesOf,
+  raiseLimits,
+  writeKeyspaces,
+  writeTenant,
+} from './keyspace-content.ts';
 
 interface Spilled {
   readonly shardId: number;
@@ -234,7 +240,7 @@ async function leaveSpilled(directory: string, { shardId, revision }: Spilled): 
   const { Revisions } = await load('node/etcd/state/revisions.ts');
   const engine = await openStorage({ directory, clock: new SystemClock(), observer });
   const [batch, records] = [new OverlayBatch(engine), new Records(shardId)];
-  const tombstone = { key: 'leased', createRevision: 0, version: 0, lease: 0n };
+  const tombstone = { key: 'leased', createRevision: 0, version: 0, lease: 0n, valueBytes: 0 };
   new Revisions(records).add({ ...tombstone, revision: revision + 1, subRevision: 0 }, utf8(''));
   records.spill(batch);
   await engine.write(batch.operations());
@@ -359,6 +365,7 @@ try {
   if (Number(format) >= 10) await writeKeyspaces(cluster.url(0));
   if (Number(format) >= 15) await raiseLimits(cluster.url(0));
   if (Number(format) >= 15) await checkTwoRanges(cluster.url(0));
+  if (Number(format) >= 16) await writeTenant(cluster.url(0));
   const expected = [...(await contentOf(cluster.url(0)))];
   const shardIds = await settledShardIds(cluster.url(0));
   if (Number(format) >= 10) {
