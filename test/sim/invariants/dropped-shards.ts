@@ -3,6 +3,7 @@
 
 import { tryDecode } from '../../../src/lib/kernel/byte-codec.ts';
 import { PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';
+import { commandsOf } from '../../../src/node/core/shard/entry-batch.ts';
 import { decodeCommand } from '../../../src/node/prophet/state/commands.ts';
 import { dataOf, type WriteSeen } from './stored-machine.ts';
 
@@ -11,8 +12,10 @@ export class DroppedShards {
 
   written({ entries }: WriteSeen): void {
     for (const entry of entries.filter(({ shardId }) => shardId === PROPHET_SHARD)) {
-      const command = tryDecode(dataOf(entry), decodeCommand);
-      if (command?.type === 'drop-keyspace') this.#ids.add(command.shardId);
+      for (const bytes of commandsOf({ data: dataOf(entry) })) {
+        const command = tryDecode(bytes, decodeCommand);
+        if (command?.type === 'drop-keyspace') this.#ids.add(command.shardId);
+      }
     }
   }
 

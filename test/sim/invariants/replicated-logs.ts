@@ -45,7 +45,8 @@ export class ReplicatedLogs {
       else disks.add(now);
       if (now.meta.state === 'tombstone' && old.meta?.state !== 'tombstone') {
         // The log is about to be deleted, but the replica's earlier acknowledgements still count.
-        logs.disks.get(replicaId)?.add({ ...now, log: new Map(now.log) });
+        // The tombstone of a dropped shard has another id.
+        logs.disks.get(old.meta?.replicaId ?? replicaId)?.add({ ...now, log: new Map(now.log) });
       }
       const applied = now.applyState?.applied.index ?? 0;
       if (applied > (logs.appliedMax.get(replicaId) ?? 0)) logs.appliedMax.set(replicaId, applied);
