@@ -36,6 +36,11 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
   'POST /v1/keyspaces': { body: '{"name":"7"}' },
   'POST /v1/keyspaces/{name}/configure': { body: '{}' },
   'POST /v1/keyspaces/{name}/load': { query: '?source=7', body: '\0'.repeat(8) },
+  'POST /v1/keyspaces/{name}/amend': {
+    query: '?source=7&sequence=1&revision=7',
+    body: '\0'.repeat(8),
+  },
+  'GET /v1/keyspaces/{name}/loaded': { query: '?source=7' },
   'POST /v1/keyspaces/{name}/discard': { query: '?source=7' },
   'POST /v1/keyspaces/{name}/open': { query: '?source=7' },
   'POST /v1/read': { body: '{"keys":["7"]}' },

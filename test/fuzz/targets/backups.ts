@@ -18,6 +18,8 @@ import {
   decodeSummary,
   encodeManifest,
 } from '../../../src/lib/backup/format/manifest.ts';
+import { segmentObject } from '../../../src/lib/backup/format/object-names.ts';
+import { decodeSegment, encodeSegment } from '../../../src/lib/backup/format/segment.ts';
 import { checksumFrame, compress } from '../../../src/lib/backup/format/zstd.ts';
 import { concatBytes, EMPTY, utf8, view } from '../../../src/lib/kernel/bytes.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
@@ -28,6 +30,23 @@ const random = new SeededRandom(1);
 const KEY_FILE = utf8(`${'0f'.repeat(32)}\n`);
 const KEY = parseBackupKey(KEY_FILE);
 const NAME = '20270101T000000.000Z-0a1b2c3d';
+const SEGMENT = {
+  name: 'k',
+  historyId: '0'.repeat(16),
+  from: { revision: 5, subRevision: 0 },
+  to: { revision: 6, subRevision: 0 },
+  firstAt: 9,
+  lastAt: 9,
+  id: '0a1b2c3d',
+};
+const CHANGE = {
+  key: utf8('a'),
+  value: EMPTY,
+  createRevision: 2,
+  modRevision: 5,
+  version: 3,
+  lease: 0n,
+};
 const CONTENT = encodeEntries([
   { key: utf8('a'), value: utf8('value') },
   { key: utf8('b'), value: utf8('value'), ttlMs: 30_000 },
@@ -108,7 +127,22 @@ export const BACKUPS: readonly Target[] = [
     },
     isRejection,
   }),
+  bytesDecoder('backup-segment', {
+    samples: [segmentOf(encodeKeyspaceKeys([CHANGE]))],
+    decode: (stored) => decodeSegment(stored, { name: SEGMENT, key: undefined }),
+    isRejection,
+  }),
+  bytesDecoder('backup-segment-changes', {
+    samples: [encodeKeyspaceKeys([CHANGE])],
+    decode: (page) => decodeSegment(segmentOf(page), { name: SEGMENT, key: undefined }),
+    isRejection,
+  }),
 ];
+
+function segmentOf(page: Uint8Array): Uint8Array {
+  const segment = { isFirst: true, marks: [{ revision: 5, at: 9 }], leases: [], pages: [page] };
+  return encodeSegment(segment, { object: segmentObject(SEGMENT), key: undefined, random });
+}
 
 function manifestWith(key: BackupKey | undefined): Uint8Array {
   const shards = [

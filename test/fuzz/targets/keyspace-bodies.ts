@@ -1,6 +1,10 @@
 // Fuzzes the binary bodies under /v1/keyspaces.
 
 import {
+  decodeChangePage,
+  encodeChangePage,
+} from '../../../src/lib/api/keyspace/change-service.ts';
+import {
   decodeKeyspaceContent,
   decodeKeyspaceLeases,
   decodeKeyspacePage,
@@ -22,6 +26,12 @@ export const KEYSPACE_BODIES: readonly Target[] = [
     samples: [encodeKeyspacePage({ revision: 5, isLast: true, keys })],
     decode: decodeKeyspacePage,
     encode: encodeKeyspacePage,
+    isRejection: isDecodeError,
+  }),
+  bytesDecoder('keyspace-changes', {
+    samples: [encodeChangePage({ next: { revision: 5, subRevision: 1 }, leases, keys })],
+    decode: decodeChangePage,
+    encode: encodeChangePage,
     isRejection: isDecodeError,
   }),
   bytesDecoder('keyspace-leases', {
