@@ -41,6 +41,8 @@ export function findProblems(cluster: Cluster, stores: readonly ListedStore[]): 
     problems.push(
       `${counted(underReplicated, 'shard')} with too few replicas${describeShardIds(cluster)}`,
     );
+  if (underReplicated > 0 && cluster.isRepairPaused === true)
+    problems.push('re-replication is paused, because too many stores are unreachable');
   for (const store of stores) {
     const { state } = store;
     const name = `store ${store.id} (${store.name})`;

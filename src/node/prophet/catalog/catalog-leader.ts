@@ -96,8 +96,8 @@ export class CatalogLeader {
     this.#startedAt ??= clock.now();
     const leaderlessMs = clock.now() - (this.#ledAt.get(shardId) ?? this.#startedAt);
     if (leaderlessMs < GIVE_UP_AFTER_MS) {
-      const leftSeconds = Math.ceil((GIVE_UP_AFTER_MS - leaderlessMs) / 1000);
-      const text = `Keyspace ${name} may still have a quorum: it must be without a leader for ${formatDuration(GIVE_UP_AFTER_MS)}. If it is lost, try again in ${leftSeconds} s; otherwise delete it with \`mkv keyspace delete ${name}\``;
+      const had = this.#ledAt.has(shardId) ? 'had' : 'may have had';
+      const text = `Keyspace ${name} may still have a quorum: it ${had} a leader ${Math.ceil(leaderlessMs / 1000)} s ago, and can be given up only after ${formatDuration(GIVE_UP_AFTER_MS)} without one`;
       throw new MatrixError('PRECONDITION_FAILED', text);
     }
     const last = machine.state.catalog.lastRevisionOf(name) ?? 0;

@@ -341,11 +341,22 @@ export class KeyspaceAdmin implements KeyspaceService {
     try {
       return await this.#gate.run('keyspace', context, () => call(context));
     } catch (error) {
+      if (error instanceof MatrixError && error.code === 'TIMEOUT') throw timedOut(name, error);
       if (!(error instanceof EtcdError)) throw error;
       const code = (error.failure && CODES[error.failure]) ?? 'PRECONDITION_FAILED';
       throw new MatrixError(code, error.message, { cause: error });
     }
   }
+}
+
+function timedOut(name: string, error: MatrixError): MatrixError {
+  const advice = `If \`mkv keyspace list\` shows ${name} as unavailable, start its nodes, or see \`mkv keyspace give-up --help\``;
+  const { retry, outcome, cause } = error;
+  return new MatrixError('TIMEOUT', `${error.text.replace(/\.$/, '')}. ${advice}`, {
+    retry,
+    outcome,
+    cause,
+  });
 }
 
 function contextOf(keyspace: string, { deadline, signal, isTenant }: ReadLimit): KeyspaceContext {
