@@ -96,12 +96,14 @@ Examples:
 /** A time without a zone would depend on the machine. */
 function parseAt(text: string): number | 'latest' {
   if (text === 'latest') return text;
-  const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/i.exec(text)?.[1];
-  const [time, midnight] = [parseTime(text), parseTime(day ?? '')];
+  // `date` can print a comma before the fraction, and a zone without a colon.
+  const iso = text.replace(',', '.').replace(/([+-]\d\d)(\d\d)$/, '$1:$2');
+  const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)$/i.exec(iso)?.[1];
+  const [time, midnight] = [parseTime(iso), parseTime(day ?? '')];
   // The parser moves February 30 to March.
   if (time !== undefined && midnight !== undefined && formatTime(midnight).slice(0, 10) === day)
     return time;
   throw new InvalidArgumentError(
-    'Use a time with a zone, such as 2027-01-03T12:30:00Z, or latest.',
+    'Use a valid time with seconds and a zone, such as 2027-01-03T12:30:00Z, or latest.',
   );
 }

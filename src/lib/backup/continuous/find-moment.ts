@@ -13,6 +13,8 @@ import { readSegment, type StoredSegment } from '../location/segments.ts';
 import { hasSeveralClusters } from '../retention/cluster-instances.ts';
 import { type Base, basesOf, findPeriods, type Period } from './periods.ts';
 
+const TIME_ADVICE =
+  '. A recent time is covered a few seconds later, and --at-revision may reach into a gap';
 const PERIODS_NAMED_MAX = 10;
 
 export type WantedMoment = { readonly at: number } | { readonly revision: number } | 'latest';
@@ -131,6 +133,6 @@ function notCovered(
         `${formatTime(first.at)} to ${formatTime(last.at)} (revisions ${first.revision} to ${last.revision})`,
     );
   const more = periods.length > named.length ? ', and earlier ones: see `mkv backup list`' : '';
-  const text = `The changes of ${subject} do not cover ${wanted}. The covered periods are ${named.join(', ')}${more}`;
+  const text = `The changes of ${subject} do not cover ${wanted}. The covered periods are ${named.join(', ')}${more}${'at' in moment ? TIME_ADVICE : ''}`;
   return new MatrixError('NOT_FOUND', text);
 }
