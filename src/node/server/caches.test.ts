@@ -41,6 +41,7 @@ const WANTED: Readonly<Record<string, { readonly query?: string; readonly body?:
     body: '\0'.repeat(8),
   },
   'GET /v1/keyspaces/{name}/loaded': { query: '?source=7' },
+  'GET /v1/keyspaces/{name}/changes': { query: '?revision=7&last=7' },
   'POST /v1/keyspaces/{name}/discard': { query: '?source=7' },
   'POST /v1/keyspaces/{name}/open': { query: '?source=7' },
   'POST /v1/read': { body: '{"keys":["7"]}' },
