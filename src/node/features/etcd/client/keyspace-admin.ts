@@ -3,27 +3,14 @@
 import { checkKeyspaceName } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import {
   DEFAULT_KEYSPACE_SETTINGS,
-  KEYSPACE_LOAD_BYTES_MAX,
-  KEYSPACE_LOAD_ITEMS_MAX,
-  type KeyspaceChanges,
-  type KeyspaceContent,
   type KeyspaceLease,
   type KeyspacePage,
   type KeyspaceService,
   type KeyspaceStatus,
   type KeyspaceSurvey,
-  QUOTA_BYTES_MAX,
-  QUOTA_BYTES_MIN,
   type ReadLimit,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
-import {
-  DEFAULT_REQUEST_LIMITS,
-  HIGHEST_REQUEST_LIMITS,
-  hasRaisedLimits,
-  type RequestLimits,
-  raisedLimitsOf,
-  requestLimitsOf,
-} from '../../../../lib/api/keyspace/request-limits.ts';
+import { hasRaisedLimits, raisedLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
 import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
@@ -37,21 +24,23 @@ import {
   SLICED_VERSION,
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { type ErrorCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
-import { formatSize } from '../../../../lib/kernel/quantity.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
-import {
-  type KeyspaceDescription,
-  KeyspacePhase,
-  KeyspaceState,
-  type KeyspaceSettings as StoredSettings,
-} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
 import { EtcdError, etcdError, type Failure, failureOf, ignoreNotFound } from '../etcd-error.ts';
-import { indexBytesMax, KEY_BYTES_MAX, START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
+import { START_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
+import {
+  checkContent,
+  checkSettings,
+  checkSource,
+  isWithin,
+  storedSettingsOf,
+} from './admin-checks.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import type { KeyspaceShards } from './keyspace-shards.ts';
+import { statusOf } from './keyspace-status.ts';
 import { rangeRequest } from './ranges.ts';
 import { type RevisionFloorOptions, revisionFloor } from './revision-floor.ts';
 import { surveyKeyspaces } from './survey.ts';
@@ -65,11 +54,6 @@ export interface KeyspaceAdminOptions extends VersionGateOptions, RevisionFloorO
 
 type RequestOf<Method extends keyof KeyspaceService> = Parameters<KeyspaceService[Method]>[0];
 
-const PHASES: Readonly<Record<number, KeyspaceStatus['phase']>> = {
-  [KeyspacePhase.LOADING]: 'loading',
-  [KeyspacePhase.OPEN]: 'open',
-  [KeyspacePhase.DELETING]: 'deleting',
-};
 const CODES: Partial<Record<Failure, ErrorCode>> = {
   keyspaceNotFound: 'NOT_FOUND',
   compacted: 'HISTORY_GONE',
@@ -87,7 +71,6 @@ const FEATURES = {
   giveUp: { subject: 'Giving up a keyspace', version: CATALOG_VERSION },
 };
 const ZERO = Uint8Array.of(0);
-const RETENTION_MS_MIN = 1000;
 const DELETION_POLL_MS = 50;
 /** Longer than a failover. */
 const SURVEY_PATIENCE_MS = 4000;
@@ -361,92 +344,4 @@ function timedOut(name: string, error: MatrixError): MatrixError {
 
 function contextOf(keyspace: string, { deadline, signal, isTenant }: ReadLimit): KeyspaceContext {
   return { keyspace, deadline, isPrivileged: isTenant !== true, ...(signal && { signal }) };
-}
-
-/** Undefined for a shard without a keyspace. */
-function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStatus | undefined {
-  const phase = state && PHASES[state.phase];
-  if (state === undefined || phase === undefined) return undefined;
-  const { source, quotaBytes, retentionMs, revision, compacted: compactedRevision } = state;
-  const { name, sizeBytes, liveBytes, keys, leases, shardId } = shard;
-  const limits = requestLimitsOf(state);
-  const { largestPutBytes: oversizedPutBytes } = shard;
-  const oversized = oversizedPutBytes > limits.maxRequestBytes && { oversizedPutBytes };
-  const settings = { name, phase, source, quotaBytes, retentionMs, ...limits, ...oversized };
-  const content = { revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId };
-  const { spareKeys, spareLeases } = shard;
-  const loaded = { source: state.spare?.source ?? '', keys: spareKeys, leases: spareLeases };
-  const modes = { readOnly: state.readOnly, ...(loaded.source !== '' && { replacement: loaded }) };
-  return { ...settings, ...modes, ...content, ...fullnessOf(shard, quotaBytes) };
-}
-
-function fullnessOf(
-  { isFull, full, indexBytes }: Pick<KeyspaceDescription, 'isFull' | 'full' | 'indexBytes'>,
-  quotaBytes: number,
-): Pick<KeyspaceStatus, 'full' | 'indexBytes' | 'indexLimitBytes'> {
-  if (indexBytes === undefined) return { full: isFull ? ['unknown'] : [] };
-  return { full, indexBytes, indexLimitBytes: indexBytesMax(quotaBytes) };
-}
-
-/** A default limit is stored as 0, so that replicas of an earlier release have the same state. */
-function storedSettingsOf(changes: KeyspaceChanges): StoredSettings {
-  const { quotaBytes, retentionMs, readOnly, maxRequestBytes, maxTxnOps } = changes;
-  const raised = raisedLimitsOf(changes);
-  return {
-    quotaBytes,
-    retentionMs,
-    readOnly,
-    maxRequestBytes: maxRequestBytes && (raised.maxRequestBytes ?? 0),
-    maxTxnOps: maxTxnOps && (raised.maxTxnOps ?? 0),
-  };
-}
-
-function checkSettings(settings: KeyspaceChanges): KeyspaceChanges {
-  const { quotaBytes = QUOTA_BYTES_MIN, retentionMs = 0 } = settings;
-  if (!isWithin(quotaBytes, QUOTA_BYTES_MIN, QUOTA_BYTES_MAX)) {
-    const [min, max] = [QUOTA_BYTES_MIN, QUOTA_BYTES_MAX].map((bytes) => formatSize(bytes));
-    throw invalid(`The quota must be between ${min} and ${max}`);
-  }
-  if (retentionMs !== 0 && !isWithin(retentionMs, RETENTION_MS_MIN, Number.MAX_SAFE_INTEGER))
-    throw invalid('The retention must be at least 1s, or 0 to disable automatic compaction');
-  checkLimits(settings);
-  return settings;
-}
-
-function checkLimits(limits: Partial<RequestLimits>): void {
-  const [low, high] = [DEFAULT_REQUEST_LIMITS, HIGHEST_REQUEST_LIMITS];
-  const { maxRequestBytes, maxTxnOps } = { ...low, ...limits };
-  if (!isWithin(maxRequestBytes, low.maxRequestBytes, high.maxRequestBytes)) {
-    const [min, max] = [low, high].map((one) => formatSize(one.maxRequestBytes));
-    throw invalid(`The limit on a request must be between ${min} and ${max}`);
-  }
-  if (!isWithin(maxTxnOps, low.maxTxnOps, high.maxTxnOps))
-    throw invalid(`The limit on operations must be between ${low.maxTxnOps} and ${high.maxTxnOps}`);
-}
-
-function checkSource(source: string): string {
-  if (/^[ -~]{1,256}$/.test(source)) return source;
-  throw invalid('The source must have 1 to 256 printable ASCII characters');
-}
-
-function checkContent({ leases, keys }: KeyspaceContent, ttlMin = 1): void {
-  const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-  const { maxRequestBytes } = HIGHEST_REQUEST_LIMITS;
-  const bytesMax = keys.length === 1 ? maxRequestBytes : KEYSPACE_LOAD_BYTES_MAX;
-  if (bytes > bytesMax || leases.length + keys.length > KEYSPACE_LOAD_ITEMS_MAX) {
-    const text = `A load can have at most ${KEYSPACE_LOAD_ITEMS_MAX} keys and leases, of ${formatSize(KEYSPACE_LOAD_BYTES_MAX)}, or one key of ${formatSize(maxRequestBytes)}`;
-    throw new MatrixError('TOO_LARGE', text);
-  }
-  if (!keys.every(({ key }) => isWithin(key.length, 1, KEY_BYTES_MAX)))
-    throw invalid(`A key must have 1 to ${KEY_BYTES_MAX} bytes`);
-  if (
-    !leases.every(
-      ({ id, ttlSeconds }) => id !== 0n && isWithin(ttlSeconds, ttlMin, TTL_SECONDS_MAX),
-    )
-  )
-    throw invalid('A lease needs an id and a valid TTL');
-}
-
-function isWithin(value: number, min: number, max: number): boolean {
-  return Number.isInteger(value) && value >= min && value <= max;
 }

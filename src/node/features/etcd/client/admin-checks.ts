@@ -1,0 +1,85 @@
+// Validates the settings and the content that an administrator sends.
+
+import {
+  KEYSPACE_LOAD_BYTES_MAX,
+  KEYSPACE_LOAD_ITEMS_MAX,
+  type KeyspaceChanges,
+  type KeyspaceContent,
+  QUOTA_BYTES_MAX,
+  QUOTA_BYTES_MIN,
+} from '../../../../lib/api/keyspace/keyspace-service.ts';
+import {
+  DEFAULT_REQUEST_LIMITS,
+  HIGHEST_REQUEST_LIMITS,
+  type RequestLimits,
+  raisedLimitsOf,
+} from '../../../../lib/api/keyspace/request-limits.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { formatSize } from '../../../../lib/kernel/quantity.ts';
+import type { KeyspaceSettings as StoredSettings } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { KEY_BYTES_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
+
+const RETENTION_MS_MIN = 1000;
+
+/** A default limit is stored as 0, so that replicas of an earlier release have the same state. */
+export function storedSettingsOf(changes: KeyspaceChanges): StoredSettings {
+  const { quotaBytes, retentionMs, readOnly, maxRequestBytes, maxTxnOps } = changes;
+  const raised = raisedLimitsOf(changes);
+  return {
+    quotaBytes,
+    retentionMs,
+    readOnly,
+    maxRequestBytes: maxRequestBytes && (raised.maxRequestBytes ?? 0),
+    maxTxnOps: maxTxnOps && (raised.maxTxnOps ?? 0),
+  };
+}
+
+export function checkSettings(settings: KeyspaceChanges): KeyspaceChanges {
+  const { quotaBytes = QUOTA_BYTES_MIN, retentionMs = 0 } = settings;
+  if (!isWithin(quotaBytes, QUOTA_BYTES_MIN, QUOTA_BYTES_MAX)) {
+    const [min, max] = [QUOTA_BYTES_MIN, QUOTA_BYTES_MAX].map((bytes) => formatSize(bytes));
+    throw invalid(`The quota must be between ${min} and ${max}`);
+  }
+  if (retentionMs !== 0 && !isWithin(retentionMs, RETENTION_MS_MIN, Number.MAX_SAFE_INTEGER))
+    throw invalid('The retention must be at least 1s, or 0 to disable automatic compaction');
+  checkLimits(settings);
+  return settings;
+}
+
+function checkLimits(limits: Partial<RequestLimits>): void {
+  const [low, high] = [DEFAULT_REQUEST_LIMITS, HIGHEST_REQUEST_LIMITS];
+  const { maxRequestBytes, maxTxnOps } = { ...low, ...limits };
+  if (!isWithin(maxRequestBytes, low.maxRequestBytes, high.maxRequestBytes)) {
+    const [min, max] = [low, high].map((one) => formatSize(one.maxRequestBytes));
+    throw invalid(`The limit on a request must be between ${min} and ${max}`);
+  }
+  if (!isWithin(maxTxnOps, low.maxTxnOps, high.maxTxnOps))
+    throw invalid(`The limit on operations must be between ${low.maxTxnOps} and ${high.maxTxnOps}`);
+}
+
+export function checkSource(source: string): string {
+  if (/^[ -~]{1,256}$/.test(source)) return source;
+  throw invalid('The source must have 1 to 256 printable ASCII characters');
+}
+
+export function checkContent({ leases, keys }: KeyspaceContent, ttlMin = 1): void {
+  const bytes = keys.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  const { maxRequestBytes } = HIGHEST_REQUEST_LIMITS;
+  const bytesMax = keys.length === 1 ? maxRequestBytes : KEYSPACE_LOAD_BYTES_MAX;
+  if (bytes > bytesMax || leases.length + keys.length > KEYSPACE_LOAD_ITEMS_MAX) {
+    const text = `A load can have at most ${KEYSPACE_LOAD_ITEMS_MAX} keys and leases, of ${formatSize(KEYSPACE_LOAD_BYTES_MAX)}, or one key of ${formatSize(maxRequestBytes)}`;
+    throw new MatrixError('TOO_LARGE', text);
+  }
+  if (!keys.every(({ key }) => isWithin(key.length, 1, KEY_BYTES_MAX)))
+    throw invalid(`A key must have 1 to ${KEY_BYTES_MAX} bytes`);
+  if (
+    !leases.every(
+      ({ id, ttlSeconds }) => id !== 0n && isWithin(ttlSeconds, ttlMin, TTL_SECONDS_MAX),
+    )
+  )
+    throw invalid('A lease needs an id and a valid TTL');
+}
+
+export function isWithin(value: number, min: number, max: number): boolean {
+  return Number.isInteger(value) && value >= min && value <= max;
+}
