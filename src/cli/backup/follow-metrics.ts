@@ -29,7 +29,7 @@ export async function serveMetrics(
     else
       response
         .writeHead(200, { 'content-type': 'text/plain; version=0.0.4' })
-        .end(render(lagsMs()));
+        .end(renderMetrics(lagsMs()));
   });
   server.maxConnections = CONNECTIONS_MAX;
   server.timeout = IDLE_MS_MAX;
@@ -43,7 +43,7 @@ export async function serveMetrics(
 }
 
 /** The name of a keyspace needs no escaping. */
-function render(lagsMs: ReadonlyMap<string, number>): string {
+export function renderMetrics(lagsMs: ReadonlyMap<string, number>): string {
   const declare = (name: string): string =>
     `# HELP ${name} ${FOLLOW_METRICS[name]?.help}\n# TYPE ${name} gauge\n`;
   const lags = Array.from(

@@ -9,6 +9,7 @@ import {
   declaredIn,
   METRICS_PAGE,
 } from '../../../scripts/generate-metrics-reference.ts';
+import { renderMetrics } from '../../../src/cli/backup/follow-metrics.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { LogOutput } from '../../../src/lib/telemetry/log-output.ts';
 import { observeProgram } from '../../../src/lib/telemetry/program-observer.ts';
@@ -52,6 +53,11 @@ async function untilSums(sums: Readonly<Record<string, number>>): Promise<readon
       .join('; ');
   });
   return samples;
+}
+
+async function scrapeAll(): Promise<readonly string[]> {
+  const follower = renderMetrics(new Map([['shop', 1500]]));
+  return [await scrape(nodes.url(0)), await scrapeOperatorRegistry(), follower];
 }
 
 async function scrapeOperatorRegistry(): Promise<string> {
@@ -132,16 +138,16 @@ test('the reference lists exactly the metrics that are exported', {
   const listed = [...page.matchAll(/^\| `(\w+)` \| (\w+) \|/gm)].map(
     ([, name, type]) => `${name} ${type}`,
   );
-  const exported = [await scrape(nodes.url(0)), await scrapeOperatorRegistry()]
+  const exported = (await scrapeAll())
     .flatMap(declaredIn)
     .map(({ name, type }) => `${name} ${type}`);
   assert.deepEqual(new Set(exported), new Set(listed));
 });
 
-test('promtool accepts the metrics of a node and of the operator', {
+test('promtool accepts the metrics of a node, the operator and a continuous backup', {
   skip: PROMTOOL.skip,
 }, async () => {
-  for (const input of [await scrape(nodes.url(0)), await scrapeOperatorRegistry()]) {
+  for (const input of await scrapeAll()) {
     const { status, stdout, stderr } = spawnSync(PROMTOOL.path ?? '', ['check', 'metrics'], {
       input,
       encoding: 'utf8',
