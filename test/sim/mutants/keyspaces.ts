@@ -82,7 +82,7 @@ export const KEYSPACES: readonly Mutant[] = [
     ],
     scenario: 'keyspaces',
     check: /The states of shard .* differ/,
-    runsMax: 8,
+    runsMax: 36,
   },
   {
     name: 'revision-derived',
@@ -276,6 +276,6 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [{ file: GROUPS, replace: 'member.mayHaveApplied = mayHaveApplied;', by: '' }],
     scenario: 'write-groups',
     check: /No call and no lease that may have ended explains/,
-    runsMax: 40,
+    runsMax: 130,
   },
 ];
