@@ -18,7 +18,7 @@ export class LastCopies {
     for (const name of summary.missingKeyspaces ?? []) {
       if (this.#states.has(`${group} ${name}`)) continue;
       this.#states.set(`${group} ${name}`, 'missing');
-      need = `it records that keyspace ${name} is missing. Use \`mkv backup delete\` if that keyspace is gone for good`;
+      need = `it records that keyspace ${name} is missing. Use \`mkv backup delete\` if that keyspace is permanently lost`;
     }
     for (const { name } of keyspaces) {
       if (this.#states.get(`${group} ${name}`) === 'missing') {

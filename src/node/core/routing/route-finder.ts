@@ -1,6 +1,6 @@
 // Finds the shard of a key, first among the local replicas and in the cache, and then through
-// Prophet, with one lookup and one refresh in flight. Once a route is cached, the data path needs
-// no Prophet (lesson 21), because the hints in rejections keep the route current (lesson 10).
+// Prophet, with one lookup and one refresh in flight. Once a route is cached, the data path does
+// not need Prophet (lesson 21), because the hints in rejections keep the route current (lesson 10).
 
 import { EMPTY, keyAfter, rangeContains, unsharedRange } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';

@@ -1793,7 +1793,7 @@ export interface KeyspaceState {
   discardedSource: string;
   /** The sequence number of the last amendment. */
   amended: number;
-  /** The shard is vacant for good, and Prophet drops it (ADR 0072). */
+  /** The shard is permanently vacant, and Prophet drops it (ADR 0072). */
   isRetired: boolean;
 }
 
