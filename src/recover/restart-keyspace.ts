@@ -25,8 +25,7 @@ export function restartKeyspace(
   const reached = Math.max(machine.state.revision, machine.state.spare?.revision ?? 0);
   const revision = aboveLostRevisions({ revision: reached, floor });
   const hash = createHash('sha256').update(`${decision.clusterId}/${revision}`).update(end);
-  machine.restartAbove({ revision, id: hash.digest().readBigUInt64BE() });
-  machine.discardReplacement();
+  machine.recoverAbove({ revision, id: hash.digest().readBigUInt64BE() });
 }
 
 /** A snapshot can hold a part of a command that this log lacks. A higher revision would show it. */

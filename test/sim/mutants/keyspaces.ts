@@ -89,7 +89,7 @@ export const KEYSPACES: readonly Mutant[] = [
     text: 'A restart derives the revision from the stored changes',
     edits: [
       {
-        file: MACHINE,
+        file: 'node/features/etcd/state/lifecycle.ts',
         replace: 'await content.load(reader, state);',
         by: 'await content.load(reader, state); this.state.revision = content.lastRevision ?? 0;',
       },
@@ -140,7 +140,7 @@ export const KEYSPACES: readonly Mutant[] = [
       {
         file: MACHINE,
         replace: 'readonly resizing = RESIZING;',
-        by: 'readonly resizing = { ...RESIZING, apply: (...all) => { this.state = KeyspaceState.decode(EMPTY); this.#isDirty = true; return RESIZING.apply(...all); } };',
+        by: 'readonly resizing = { ...RESIZING, apply: (...all) => { this.#lifecycle.state = KeyspaceState.decode(EMPTY); this.#isDirty = true; return RESIZING.apply(...all); } };',
       },
     ],
     scenario: 'keyspaces',

@@ -157,7 +157,7 @@ test('a keyspace that restarts has the same results, memory and records as one t
     const [expected, actual] = [steady, restarting].map(({ machine, batch }) => {
       const result = finish(machine.apply({ term: 1, index }, command, batch));
       // A recovery.
-      if (index % 37 === 0) machine.restartAbove({ revision: 0, id: 1n });
+      if (index % 37 === 0) machine.recoverAbove({ revision: 0, id: 1n });
       return result;
     });
     assert.deepEqual(actual, expected, `result ${index}`);
