@@ -8,7 +8,7 @@ import { MERGE_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 import type { Leadership } from './leadership.ts';
-import { isServing } from './policies/placement.ts';
+import { isRegistered, isServing } from './policies/placement.ts';
 import { farApart } from './policies/siblings.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
@@ -101,8 +101,7 @@ export class Housekeeping {
     const stores = [...leadership.cluster(clock.now()).stores.values()].sort((a, b) => a.id - b.id);
     const up = stores.filter(isServing);
     if (up.length >= config.bootstrapExpect) return up;
-    const registered = stores.filter(({ state, isReplaced }) => state === 'serving' && !isReplaced);
-    return [...up, ...registered.filter((store) => !isServing(store))];
+    return [...up, ...stores.filter((store) => isRegistered(store) && !isServing(store))];
   }
 
   #keepIds(leadership: Leadership): void {

@@ -123,7 +123,8 @@ export class CatalogLeader {
       this.#revisions.set(shardId, Math.max(this.#revisions.get(shardId) ?? 0, revision));
       if (isRetired) this.#dropping.set(shardId, revision);
     }
-    await Promise.all(live.map(({ shardId }) => this.#drop(shardId, deadline)));
+    const dropping = live.filter(({ shardId }) => this.#dropping.has(shardId));
+    await Promise.all(dropping.map(({ shardId }) => this.#drop(shardId, deadline)));
     return {
       droppedIds: replicas.map(({ shardId }) => shardId).filter(isDropped),
       narrowingIds: live.filter((one) => this.#mayNarrow(one)).map(({ shardId }) => shardId),

@@ -2,7 +2,7 @@
 
 import { rejectsWrites } from '../../../lib/kernel/cluster/disk-level.ts';
 import type { StoreId } from '../../../lib/kernel/ids.ts';
-import { isServing } from '../policies/placement.ts';
+import { isRegistered, isServing } from '../policies/placement.ts';
 import { farApart } from '../policies/siblings.ts';
 import type { ClusterInfo, StoreInfo } from '../view/cluster-info.ts';
 import { isMemoryCrowded } from '../view/shard-conditions.ts';
@@ -13,7 +13,7 @@ export function chooseStores(
   responds: (storeId: StoreId) => boolean,
 ): readonly StoreId[] | undefined {
   const registered = [...stores.values()]
-    .filter(({ state, isReplaced }) => state === 'serving' && !isReplaced)
+    .filter(isRegistered)
     .sort(
       (a, b) =>
         Number(isMemoryCrowded(a)) - Number(isMemoryCrowded(b)) ||

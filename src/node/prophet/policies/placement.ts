@@ -149,3 +149,8 @@ export function isOpen(store: StoreInfo): boolean {
 export function isServing(store: StoreInfo): boolean {
   return store.state === 'serving' && store.liveness === 'up' && store.isReachable;
 }
+
+/** It can get the first replicas of a shard, even while it is down. */
+export function isRegistered({ state, isReplaced }: StoreInfo): boolean {
+  return state === 'serving' && !isReplaced;
+}
