@@ -35,21 +35,10 @@ export function eventsOf(about: Resource, after: Status): readonly EventInput[] 
     events.push({ about, type: 'Warning', reason: lastFailure.reason, message });
   }
   if (lastBackup !== undefined && hashOf(lastBackup) !== hashOf(before.lastBackup)) {
-    events.push(
-      lastBackup.incomplete
-        ? {
-            about,
-            type: 'Warning',
-            reason: 'BackupIncomplete',
-            message: describeIncomplete(lastBackup),
-          }
-        : {
-            about,
-            type: 'Normal',
-            reason: 'BackupSucceeded',
-            message: describeSuccess(lastBackup),
-          },
-    );
+    const [type, reason, describe] = lastBackup.incomplete
+      ? (['Warning', 'BackupIncomplete', describeIncomplete] as const)
+      : (['Normal', 'BackupSucceeded', describeSuccess] as const);
+    events.push({ about, type, reason, message: describe(lastBackup) });
   }
   const known = new Set(before.conditions?.map(({ reason }) => reason));
   for (const { reason, message } of conditions) {

@@ -26,7 +26,6 @@ export const NOT_REPORTED = unknown({
 
 export function fullConditionOf({ resource, stored }: KeyspaceWorld): Finding {
   if (!('users' in stored)) return NOT_REPORTED;
-  // This reconcile creates a keyspace that is missing.
   const full = stored.keyspace === undefined ? [] : stored.keyspace.full;
   if (full === undefined) return NOT_REPORTED;
   const reason = reasonOf(full);

@@ -2,6 +2,7 @@
 
 import { AssertionError, must, unreachable } from '../../lib/kernel/assert.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
+import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { clusterNameOf, MINUTE_MS } from '../cluster/spec-fields.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
@@ -31,7 +32,14 @@ import { withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceAction } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
 import { describeForeign, describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
-import { FINALIZER, isObjectOf, type MatrixKVKeyspace, newUserOf, objectName } from './resource.ts';
+import {
+  FINALIZER,
+  isObjectOf,
+  type MatrixKVKeyspace,
+  newUserOf,
+  objectName,
+  STORED_IN,
+} from './resource.ts';
 
 export interface KeyspaceControllerOptions {
   readonly clock: Clock;
@@ -44,7 +52,7 @@ export interface KeyspaceControllerOptions {
 }
 
 interface Context extends KeyspaceControllerOptions {
-  /** Replaced after a change of its finalizers, because the next write needs its version. */
+  /** Replaced after a change of its metadata, because the next write needs its version. */
   resource: MatrixKVKeyspace;
   /** The condition `Full`, as far as this reconcile has observed it. */
   full: Finding;
@@ -143,7 +151,8 @@ async function finalize(
     const users = new Set([own, ...(await readUsers(target)).map(({ name }) => name)]);
     for (const user of users) await revokeUser(target, user);
   }
-  await changeFinalizers(context, (names) => names.filter((name) => name !== FINALIZER));
+  const finalizers = context.resource.metadata.finalizers?.filter((name) => name !== FINALIZER);
+  await patchMetadata(context, { finalizers });
   return undefined;
 }
 
@@ -167,7 +176,13 @@ async function execute(
       return;
     }
     case 'add-finalizer':
-      return changeFinalizers(context, (names) => [...names, FINALIZER]);
+      return patchMetadata(context, {
+        finalizers: [...(context.resource.metadata.finalizers ?? []), FINALIZER],
+      });
+    case 'mark-stored': {
+      const annotations = { [STORED_IN]: cluster.cluster.metadata.uid };
+      return patchMetadata(context, { annotations });
+    }
     case 'create':
       return createKeyspace(targetOf(cluster, context), action.settings);
     case 'configure':
@@ -192,13 +207,9 @@ async function write(object: KubeObject, { kube, resource }: Context): Promise<v
   await writeObject(object, { kube, conflictOf });
 }
 
-async function changeFinalizers(
-  context: Context,
-  change: (names: readonly string[]) => readonly string[],
-): Promise<void> {
+async function patchMetadata(context: Context, change: JsonObject): Promise<void> {
   const { kube, resource } = context;
-  const { resourceVersion, finalizers = [] } = resource.metadata;
-  const metadata = { resourceVersion, finalizers: change(finalizers) };
+  const metadata = { ...change, resourceVersion: resource.metadata.resourceVersion };
   context.resource = await kube.patch(KINDS.keyspace, keyOf(resource), { metadata });
 }
 

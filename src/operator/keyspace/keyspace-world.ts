@@ -39,7 +39,7 @@ export type KeyspaceAction =
       readonly authority: string;
       readonly profile: CertificateProfile;
     }
-  | { readonly type: 'annotate-cluster' | 'add-finalizer' }
+  | { readonly type: 'annotate-cluster' | 'add-finalizer' | 'mark-stored' }
   | { readonly type: 'create' | 'configure'; readonly settings: Partial<KeyspaceSettings> }
   | { readonly type: 'grant' | 'revoke'; readonly user: string };
 

@@ -18,11 +18,12 @@ import { fullConditionOf } from './full-condition.ts';
 import { certificateOf, secretOf, serviceOf, withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
 import { describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
-import { FINALIZER, labelsOf, type MatrixKVKeyspace } from './resource.ts';
+import { FINALIZER, labelsOf, type MatrixKVKeyspace, STORED_IN } from './resource.ts';
 
 const USER = 'matrixkvkeyspace:tenant:uid-1';
 const URI = `matrixkv://demo-0a1b2c3d/user/${USER}`;
 const OPEN = { phase: 'open', ...DEFAULT_KEYSPACE_SETTINGS } as const;
+const RESTORED = { state: 'restored' } as const;
 const ANNOTATIONS = { [KEYSPACES_ANNOTATION]: 'true' };
 const RESOURCE: MatrixKVKeyspace = {
   apiVersion: 'matrixkv.io/v1alpha1',
@@ -42,7 +43,8 @@ interface TlsFacts {
 test('a new keyspace without TLS gets a Service, then its settings, and the Secret last', () => {
   const resource = { ...RESOURCE, spec: { quota: '1.5Gi', retention: '0s' } };
   const world = { ...fresh(worldOf()), resource };
-  assert.deepEqual(stepsOf(world), ['write Service', 'annotate-cluster', 'create', 'write Secret']);
+  const steps = ['write Service', 'annotate-cluster', 'create', 'mark-stored', 'write Secret'];
+  assert.deepEqual(stepsOf(world), steps);
   const settings = { quotaBytes: 1.5 * 2 ** 30, retentionMs: 0 };
   assert.deepEqual(planKeyspace(world).actions[2], { type: 'create', settings });
   assert.deepEqual(secretIn(world).data, { endpoints: btoa('http://tenant-etcd.kv.svc:2379') });
@@ -50,7 +52,8 @@ test('a new keyspace without TLS gets a Service, then its settings, and the Secr
 
 test('the finalizer precedes the user, whose certificate names no host', () => {
   const world = fresh(withTls());
-  assert.deepEqual(stepsOf(world).slice(2), ['add-finalizer', 'grant', 'create', 'issue Secret']);
+  const steps = ['add-finalizer', 'grant', 'create', 'mark-stored', 'issue Secret'];
+  assert.deepEqual(stepsOf(world).slice(2), steps);
   const profile = { commonName: 'tenant-etcd', uri: URI, hosts: [], durationMs: 90 * DAY_MS };
   assert.deepEqual(Object(planKeyspace(world).actions.at(-1)).profile, profile);
   assert.equal(textIn(secretIn(world), 'endpoints'), 'https://tenant-etcd.kv.svc:2379');
@@ -68,6 +71,25 @@ test('only the settings in the spec are enforced', async () => {
   assert.deepEqual(stepsWith({ maxRequestBytes: '1.5Mi', maxTxnOps: 128 }), []);
   assert.deepEqual(stepsWith({ maxRequestBytes: '4Mi' }), ['configure']);
   assert.deepEqual(stepsWith({ maxTxnOps: 256 }), ['configure']);
+});
+
+test('a keyspace that has vanished is created again only in a new cluster, or on request', async () => {
+  const world = await settled(withTls());
+  const missing = { ...world, stored: { ...world.stored, keyspace: undefined } };
+  const marked = (from: KeyspaceWorld, annotations: Record<string, string>): KeyspaceWorld => ({
+    ...from,
+    resource: { ...from.resource, metadata: { ...from.resource.metadata, annotations } },
+  });
+  assert.deepEqual(stepsOf(missing), ['KeyspaceLost']);
+  assert.deepEqual(stepsOf(marked(missing, {})), ['create', 'mark-stored']);
+  assert.deepEqual(stepsOf(marked(world, {})), ['mark-stored']);
+  const earlier = { [STORED_IN]: 'an-earlier-cluster' };
+  assert.deepEqual(stepsOf(marked(world, earlier)), ['mark-stored']);
+  assert.deepEqual(stepsOf(marked(missing, earlier)), ['create', 'mark-stored']);
+  // The backup of the cluster has lacked the keyspace.
+  const restored = { ...missing, cluster: { ...world.cluster, restore: RESTORED } };
+  assert.deepEqual(stepsOf(marked(restored, earlier)), ['KeyspaceLost']);
+  assert.deepEqual(stepsOf(marked(restored, {})), ['create', 'mark-stored']);
 });
 
 test('a key that exceeds the limit on requests is reported, and the keyspace stays ready', async () => {
@@ -250,7 +272,9 @@ function fresh(cluster: World): KeyspaceWorld {
 
 /** Everything exists, and the old authority has signed the certificate. */
 async function settled(cluster: World): Promise<KeyspaceWorld> {
-  const resource = { ...RESOURCE, metadata: { ...RESOURCE.metadata, finalizers: [FINALIZER] } };
+  const annotations = { [STORED_IN]: cluster.cluster.metadata.uid ?? '' };
+  const metadata = { ...RESOURCE.metadata, annotations, finalizers: [FINALIZER] };
+  const resource = { ...RESOURCE, metadata };
   const input = { resource, cluster: { ...cluster, cluster: annotated(cluster.cluster) } };
   const tls = must(cluster.spec.tls, 'The cluster has TLS');
   const secret = await secretFrom(OLD);

@@ -6,11 +6,12 @@ import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { covers, isCovered } from '../objects/is-covered.ts';
 import { type Finding, no } from '../status/finding.ts';
+import { describeRestored } from '../status/restore-status.ts';
 import { serviceOf } from './keyspace-objects.ts';
 import { userOf } from './keyspace-user.ts';
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld, Stored } from './keyspace-world.ts';
 import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
-import { FINALIZER, isObjectOf, labelsOf, objectName, settingsOf } from './resource.ts';
+import { FINALIZER, isObjectOf, labelsOf, objectName, STORED_IN, settingsOf } from './resource.ts';
 
 export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const { stored } = world;
@@ -76,14 +77,32 @@ function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): Keyspace
     if (!isGranted) actions.push({ type: 'grant', user });
   }
   const settings = settingsOf(resource);
-  if (keyspace === undefined) return { actions: [...actions, { type: 'create', settings }] };
+  if (keyspace === undefined) {
+    const problem = describeLoss(world);
+    if (problem === undefined) actions.push({ type: 'create', settings }, { type: 'mark-stored' });
+    return { actions, problem };
+  }
   if (keyspace.phase !== 'open') {
     const state = keyspace.phase === 'loading' ? 'restored or copied' : 'deleted';
     return { actions, problem: no('KeyspaceNotOpen', `the keyspace is being ${state}`) };
   }
+  if (resource.metadata.annotations?.[STORED_IN] !== cluster.cluster.metadata.uid)
+    actions.push({ type: 'mark-stored' });
   if (!covers({ ...keyspace, ...requestLimitsOf(keyspace) }, settings))
     actions.push({ type: 'configure', settings });
   return { actions };
+}
+
+/** A running client would take an empty keyspace for the deletion of all its keys. */
+function describeLoss({ resource, cluster }: KeyspaceWorld): Finding | undefined {
+  const { name, namespace = 'default', annotations } = resource.metadata;
+  const uid = annotations?.[STORED_IN];
+  if (uid === undefined) return undefined;
+  // A new cluster is meant to be empty, unless it was restored.
+  const isRestored = describeRestored(cluster)?.status === 'True';
+  if (uid !== cluster.cluster.metadata.uid && !isRestored) return undefined;
+  const message = `the keyspace no longer exists: apply a MatrixKVRestore for it, or get an empty one with kubectl annotate mkvkeyspace -n ${namespace} ${name} ${STORED_IN}-`;
+  return no('KeyspaceLost', message);
 }
 
 function describeHost({ resource, lacksHost }: KeyspaceWorld): Finding | undefined {

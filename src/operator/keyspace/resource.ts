@@ -22,6 +22,9 @@ export interface MatrixKVKeyspace extends KubeObject {
 /** Holds a deleted resource until its user is deleted. */
 export const FINALIZER = 'matrixkv.io/revoke-access';
 
+/** The uid of the cluster that has had the keyspace. A user removes it to get an empty one. */
+export const STORED_IN = 'matrixkv.io/stored-in';
+
 /** The label selector that matches the objects of all keyspaces. */
 export const ALL_KEYSPACES = `${LABELS.name}=${KEYSPACE_APPLICATION}`;
 

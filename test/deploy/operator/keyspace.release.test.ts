@@ -12,7 +12,7 @@ import { KEYSPACE_VERSION } from '../../../src/lib/kernel/cluster/cluster-versio
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import { checkClientIdentity } from '../../../src/lib/tls/identity.ts';
 import { TestAuthority } from '../../../src/lib/tls/testing/test-authority.ts';
-import type { MatrixKVKeyspace } from '../../../src/operator/keyspace/resource.ts';
+import { type MatrixKVKeyspace, STORED_IN } from '../../../src/operator/keyspace/resource.ts';
 import { KINDS } from '../../../src/operator/kube/kube-client.ts';
 import type { Secret } from '../../../src/operator/kube/objects.ts';
 import { textIn } from '../../../src/operator/observe/certificates.ts';
@@ -49,6 +49,7 @@ suite('Keyspaces on a control plane', { skip: kube.skip }, () => {
   suite('each in its own namespace', { concurrency: true }, () => {
     test('the CRD accepts valid specs and explains invalid ones', validate);
     test('a keyspace waits for its cluster, follows its spec and outlives it', followSpec);
+    test('a lost keyspace is created again only on request', waitForRestore);
     test('the status and the events say when a keyspace is full', reportFullness);
     test('the certificate reaches one keyspace, and only until the deletion', grantAndRevoke);
     test("cert-manager's certificate is published", copyIssued);
@@ -112,6 +113,21 @@ async function followSpec(t: TestContext): Promise<void> {
   await s.untilEqual(gauges, []);
   const { quotaBytes, retentionMs } = await ask('/v1/keyspaces/plain');
   assert.deepEqual([quotaBytes, retentionMs], [2 ** 20, 300_000]);
+}
+
+async function waitForRestore(t: TestContext): Promise<void> {
+  const s = await open(t, 'lost');
+  await s.createCluster(SMALL);
+  await s.create(KINDS.keyspace, 'lost', { spec: SPEC });
+  await untilKeyspace(s, 'Available');
+  await node().ok(['keyspace', 'delete', 'lost', '--yes']);
+  await s.patch(KINDS.keyspace, 'lost', { spec: { retention: '5m' } });
+  await untilKeyspace(s, 'KeyspaceLost');
+  assert.equal((await fetch(`${node().url}/v1/keyspaces/lost`)).status, 404);
+  await s.patch(KINDS.keyspace, 'lost', { metadata: { annotations: { [STORED_IN]: null } } });
+  await untilKeyspace(s, 'Available');
+  const events = async () => s.events.filter((reason) => /^Keyspace(Lost|Recreated)/.test(reason));
+  await s.untilEqual(events, ['KeyspaceLost', 'KeyspaceRecreated']);
 }
 
 async function reportFullness(t: TestContext): Promise<void> {

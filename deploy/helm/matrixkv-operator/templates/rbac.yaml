@@ -33,7 +33,7 @@
 - apiGroups: [matrixkv.io]
   resources: [matrixkvrestores]
   verbs: [get, list, watch, patch]
-# The operator patches a keyspace only to add and remove its finalizer.
+# The operator patches a keyspace only for its finalizer and one annotation.
 - apiGroups: [matrixkv.io]
   resources: [matrixkvkeyspaces]
   verbs: [get, list, watch, patch]

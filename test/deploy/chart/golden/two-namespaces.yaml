@@ -82,7 +82,7 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvrestores]
     verbs: [get, list, watch, patch]
-  # The operator patches a keyspace only to add and remove its finalizer.
+  # The operator patches a keyspace only for its finalizer and one annotation.
   - apiGroups: [matrixkv.io]
     resources: [matrixkvkeyspaces]
     verbs: [get, list, watch, patch]
@@ -165,7 +165,7 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvrestores]
     verbs: [get, list, watch, patch]
-  # The operator patches a keyspace only to add and remove its finalizer.
+  # The operator patches a keyspace only for its finalizer and one annotation.
   - apiGroups: [matrixkv.io]
     resources: [matrixkvkeyspaces]
     verbs: [get, list, watch, patch]
