@@ -1,6 +1,7 @@
 // `mkv keyspace copy`: migrates an etcd or its snapshot into a new keyspace, or a keyspace into an
 // empty etcd.
 
+import { setFlagsFromString } from 'node:v8';
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
@@ -88,6 +89,9 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
   if (options.quietFor !== undefined && !options.follow)
     throw new CliError('usage', '--quiet-for needs --follow');
   checkKeyspaceName(name);
+  // Each page survives a few minor GCs, for which V8 keeps doubling the young generation. The dead
+  // buffers between two GCs grow with it. Another version of V8 may lack the flag.
+  if (process.versions.v8.startsWith('14.')) setFlagsFromString('--semi-space-growth-factor=1');
   // Loaded on demand, so that the other commands start without gRPC.
   const { copyFrom, copyTo } = await import('./copy/run-copy.ts');
   const keyspaces = await keyspacesOf(options, context);
