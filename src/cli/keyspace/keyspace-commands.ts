@@ -69,13 +69,13 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .description('delete a keyspace with all its keys')
     .argument('<name>', 'the keyspace')
     .option('--yes', 'skip the confirmation prompt')
-    .action((name: string, options: DeleteOptions) => runDelete(name, options, context));
+    .action(deletion('delete', context));
   keyspace
     .command('give-up')
     .description('delete a keyspace that has lost its quorum, so that a backup can take its name')
     .argument('<name>', 'the keyspace')
     .option('--yes', 'skip the confirmation prompt')
-    .action((name: string, options: DeleteOptions) => runGiveUp(name, options, context));
+    .action(deletion('giveUp', context));
   keyspace
     .command('discard')
     .description('delete the unfinished replacement of a keyspace, and keep its current keys')
@@ -183,31 +183,19 @@ async function runSet(name: string, options: SetOptions, context: CommandContext
   context.terminal.out(`OK, keyspace ${name} ${mode}has ${describeSettings(status)}\n`);
 }
 
-async function runDelete(
-  name: string,
-  options: DeleteOptions,
-  context: CommandContext,
-): Promise<void> {
-  const { terminal } = context;
-  await confirmDeletion(name, options, terminal);
-  const { service, limit } = await keyspacesOf(options, context);
-  await service.delete(name, limit());
-  if (options.output === 'json') return printJson(terminal, { name, deleted: true });
-  terminal.out(`OK, deleted keyspace ${name}\n`);
-}
-
-async function runGiveUp(
-  name: string,
-  options: DeleteOptions,
-  context: CommandContext,
-): Promise<void> {
-  const { terminal } = context;
-  await confirmDeletion(name, options, terminal);
-  const { service, limit } = await keyspacesOf(options, context);
-  await service.giveUp(name, limit());
-  if (options.output === 'json') return printJson(terminal, { name, deleted: true });
-  terminal.out(`OK, gave up keyspace ${name}\n`);
-  terminal.note(`Restore it with \`mkv restore LOCATION --keyspace ${name} --replace\``);
+function deletion(method: 'delete' | 'giveUp', context: CommandContext) {
+  return async (name: string, options: DeleteOptions): Promise<void> => {
+    const { terminal } = context;
+    checkKeyspaceName(name);
+    if (options.yes !== true && (await askForName(name, terminal)) !== name)
+      throw new CliError('usage', `Nothing was deleted: type ${name} to confirm, or pass --yes`);
+    const { service, limit } = await keyspacesOf(options, context);
+    await service[method](name, limit());
+    if (options.output === 'json') return printJson(terminal, { name, deleted: true });
+    if (method === 'delete') return terminal.out(`OK, deleted keyspace ${name}\n`);
+    terminal.out(`OK, gave up keyspace ${name}\n`);
+    terminal.note(`Restore it with \`mkv restore LOCATION --keyspace ${name} --replace\``);
+  };
 }
 
 async function runDiscard(
@@ -227,16 +215,6 @@ async function runDiscard(
       ? `OK, keyspace ${name} has no unfinished replacement\n`
       : `OK, discarded the replacement of keyspace ${name}\n`,
   );
-}
-
-async function confirmDeletion(
-  name: string,
-  { yes }: DeleteOptions,
-  terminal: Terminal,
-): Promise<void> {
-  checkKeyspaceName(name);
-  if (yes !== true && (await askForName(name, terminal)) !== name)
-    throw new CliError('usage', `Nothing was deleted: type ${name} to confirm, or pass --yes`);
 }
 
 /** Undefined without a terminal, because a script would wait forever. */
