@@ -191,6 +191,51 @@ for (const direction of ['from', 'to'] as const) {
   });
 }
 
+test('a confirmation does not outlast an outage, after which the writers may run again', async () => {
+  await run(prepare('from'));
+  let isDown = false;
+  const hook: Hook = (call) =>
+    isDown ? Promise.reject(new MatrixError('UNAVAILABLE', 'Interrupted')) : call();
+  const move = startMove('from', { hook });
+  await run(move.untilReady());
+  [move.writers.areStopped, isDown] = [true, true];
+  await run(sleep(clock, 2000));
+  assert.match(move.notes.join(), /keep the writers running/);
+  isDown = false;
+  await run(move.untilReady(2).then(() => sleep(clock, 3000)));
+  assert.equal(move.state.isOver, false);
+  await run(setReadOnly().then(() => move.ended));
+});
+
+test('a late delete counts as a write, even if it includes a key whose lease then ends', async () => {
+  await run(prepare('from').then(() => grant(1n, 600)));
+  await run(put('last', 1n));
+  const hook: Hook = async (call, method) => {
+    if (method !== 'open') return await call();
+    await begin(KV.methods.deleteRange, { key: utf8('key/99'), rangeEnd: utf8('z') }, SOURCE);
+    await begin(Lease.methods.leaseRevoke, { ID: 1n }, SOURCE);
+    return await call();
+  };
+  const { ended } = startMove('from', { hook, quietMs: 1000 });
+  await assert.rejects(run(ended), /was written after revision/);
+});
+
+test('a move waits for a source that has too many requests', async () => {
+  await run(prepare('from'));
+  let rejections = 0;
+  const hook: Hook = (call, method) => {
+    if (method !== 'Range' || rejections === 0) return call();
+    rejections -= 1;
+    // gRPC has one code for this and for a message that is too large.
+    return Promise.reject(new MatrixError('TOO_LARGE', 'etcdserver: too many requests'));
+  };
+  const move = startMove('from', { hook });
+  await run(move.untilReady());
+  rejections = 2;
+  await run(move.untilReady(2).then(setReadOnly));
+  await run(move.ended.then(() => assertMoved('from')));
+});
+
 test('leases that expire do not count as writes', async () => {
   await run(prepare('from'));
   for (let id = 1; id <= 12; id += 1)

@@ -20,7 +20,7 @@ import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel } from '../../../src/lib/wire/grpc/unary-channel.ts';
 import { findFreeAddress } from '../../../src/node/core/transport/testing/free-address.ts';
-import { MkvNode } from '../../harness/mkv-node.ts';
+import { MkvNode, untilOutput } from '../../harness/mkv-node.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 
 const LEASES = [
@@ -311,6 +311,15 @@ test('a live move ends after a line on its input, or after the stated pause', as
     1,
     /Keyspace absent .*does not exist/,
   );
+});
+
+test('an interrupted move says what state both sides are in', async (context) => {
+  const move = node.spawn(copy('interrupted', '--from', node.url, '--follow'));
+  context.after(() => move.signal('SIGKILL'));
+  await untilOutput(move, /Ready/);
+  move.signal('SIGINT');
+  assert.notEqual((await move.ended).code, 0);
+  assert.match(move.output(), /source is unchanged.*target may be incomplete/s);
 });
 
 test('a copy starts above the revisions at which leases of its source end later', async () => {

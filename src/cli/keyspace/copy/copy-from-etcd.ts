@@ -20,7 +20,7 @@ import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
 import { checkSizes } from './compare-limits.ts';
 import { type CopyResult, type ImportSource, type SourceSummary, sizeOf, Tally } from './copy.ts';
-import { hasCode } from './etcd-client.ts';
+import { hasCode, ignore } from './etcd-client.ts';
 
 export interface Copy<Etcd = ImportSource> {
   readonly name: string;
@@ -118,10 +118,7 @@ function discard({ name, keyspaces }: Copy, source: string): Promise<void> {
 }
 
 function findKeyspace({ name, keyspaces }: Copy): Promise<KeyspaceStatus | undefined> {
-  return keyspaces.service.status(name, keyspaces.limit()).catch((error: unknown) => {
-    if (!hasCode(error, 'NOT_FOUND')) throw error;
-    return undefined;
-  });
+  return keyspaces.service.status(name, keyspaces.limit()).catch(ignore('NOT_FOUND'));
 }
 
 /**

@@ -262,8 +262,13 @@ export class EtcdClient implements Server, Disposable {
     // The usual codes would add advice about the credentials for the cluster.
     if (code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED')
       return new CliError('denied', message, 'ETCD_DENIED');
+    // gRPC has one code for this and for a message that is too large.
+    const isBusy = text.endsWith('too many requests');
     // The command knows whether the copy has begun, and reports the outcome.
-    return new MatrixError(code, message, { cause: error, outcome: 'not-applied' });
+    return new MatrixError(isBusy ? 'OVERLOADED' : code, message, {
+      cause: error,
+      outcome: 'not-applied',
+    });
   }
 
   /** Empty without a user. */

@@ -126,11 +126,12 @@ export class Mirror {
   async #hasWrites(changes: readonly KeyspaceKey[]): Promise<boolean> {
     if (changes.some(({ version }) => version > 0)) return true;
     const { source } = this.#options;
-    const revisions = new Map(changes.map(({ modRevision, key }) => [modRevision, key]));
-    for (const some of batchesOf(revisions, { itemsMax: 16, bytesMax: 0 }, () => 0)) {
-      const reads = some.map(([at, key]) => source.get(key, at - 1).catch(ignore('HISTORY_GONE')));
-      const ids = (await Promise.all(reads)).map((deleted) => deleted?.lease ?? 0n);
-      if (ids.includes(0n) || (await source.findLeases(ids)).length > 0) return true;
+    for (const some of batchesOf(changes, { itemsMax: 16, bytesMax: 0 }, () => 0)) {
+      const reads = some.map(({ key, modRevision }) =>
+        source.get(key, modRevision - 1).catch(ignore('HISTORY_GONE')),
+      );
+      const ids = new Set((await Promise.all(reads)).map((deleted) => deleted?.lease ?? 0n));
+      if (ids.has(0n) || (await source.findLeases([...ids])).length > 0) return true;
     }
     return false;
   }

@@ -18,11 +18,14 @@ export class MoveDialog implements MoveOptions, Disposable {
   readonly writers: Writers;
   readonly #terminal: Terminal;
   readonly #instruction: string;
+  readonly #keyspace: string | undefined;
   readonly #lines: Interface | undefined;
   #shown: { readonly stage: Stage; readonly progress: Progress } | undefined;
 
   constructor(terminal: Terminal, { keyspace, quietFor }: DialogOptions) {
     this.#terminal = terminal;
+    this.#keyspace = keyspace;
+    process.once('SIGINT', this.#onInterrupt);
     this.writers = { areStopped: false, quietMs: quietFor ?? Number.POSITIVE_INFINITY };
     if (quietFor !== undefined)
       this.#instruction = `Stop the writers: the move ends after ${formatDuration(quietFor)} without a write`;
@@ -53,6 +56,7 @@ export class MoveDialog implements MoveOptions, Disposable {
 
   /** Idempotent. */
   stop(): void {
+    process.off('SIGINT', this.#onInterrupt);
     this.#shown?.progress.stop();
     this.#lines?.removeAllListeners('close').close();
   }
@@ -60,6 +64,18 @@ export class MoveDialog implements MoveOptions, Disposable {
   [Symbol.dispose](): void {
     this.stop();
   }
+
+  /** The process ends at once, because a move that went on could still open its target. */
+  readonly #onInterrupt = (): void => {
+    this.stop();
+    const undo = this.#keyspace
+      ? ` (if it is read-only, after \`mkv keyspace set ${this.#keyspace} --no-read-only\`)`
+      : '';
+    this.#terminal.note(
+      `Interrupted. The source is unchanged, and its writers can go on${undo}. The target may be incomplete: keep clients away from it, and run the command again`,
+    );
+    process.kill(process.pid, 'SIGINT');
+  };
 
   #listen(): Interface {
     const lines = createInterface({ input: this.#terminal.input(), terminal: false });

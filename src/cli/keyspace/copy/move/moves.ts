@@ -18,11 +18,8 @@ export async function moveFromEtcd(
   copy: LiveCopy,
   settings: Partial<KeyspaceSettings>,
 ): Promise<CopyResult> {
-  const { name, keyspaces } = copy;
   const load = await beginLoad({ ...copy, etcd: etcdSource(copy.etcd) }, settings);
-  const result = await runMove({ ...copy, start: load.summary, target: new KeyspaceTarget(load) });
-  const { liveBytes } = await keyspaces.service.status(name, keyspaces.limit());
-  return { ...result, sizeBytes: liveBytes };
+  return await move({ ...copy, start: load.summary, target: new KeyspaceTarget(load) });
 }
 
 export async function moveToEtcd(copy: LiveCopy): Promise<CopyResult> {
@@ -35,7 +32,12 @@ export async function moveToEtcd(copy: LiveCopy): Promise<CopyResult> {
   await copy.etcd.revision();
   using target = new EtcdMoveTarget({ ...copy, origin: `keyspace ${name} (${start.origin})` });
   copy.onProgress({ done: 0 });
-  const result = await runMove({ ...copy, start, target });
+  return await move({ ...copy, start, target });
+}
+
+async function move(job: LiveCopy & Move): Promise<CopyResult> {
+  const { name, keyspaces } = job;
+  const result = await runMove(job);
   const { liveBytes } = await keyspaces.service.status(name, keyspaces.limit());
   return { ...result, sizeBytes: liveBytes };
 }

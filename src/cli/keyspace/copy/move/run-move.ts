@@ -15,7 +15,7 @@ export type Stage = 'Copying' | 'Comparing' | 'Following';
 
 /** How a move learns that the writers have stopped, unless its source is read-only. */
 export interface Writers {
-  /** The user has said so. The move resets it if they still write. */
+  /** The user has said so. The move resets it if they still write, and after a failure. */
   areStopped: boolean;
   /** A pause of this length counts as their end. */
   readonly quietMs: number;
@@ -88,6 +88,8 @@ export async function runMove(move: Move): Promise<MoveResult> {
     } catch (error) {
       if (isOpening || !(error instanceof MatrixError && TRANSIENT.includes(error.code)))
         throw error;
+      // The user may start the writers again during the outage.
+      move.writers.areStopped = false;
       if (mirror !== undefined || error.text !== lastFailure)
         move.note(`${error.text}. Trying again: keep the writers running until the move is ready`);
       [reached, lastFailure] = [mirror?.revision ?? reached, error.text];
