@@ -382,8 +382,8 @@ function incompleteBackupAlert(): Alert {
     name: 'MatrixKVBackupIncomplete',
     severity: 'warning',
     when: [`max by (namespace, name) (${withOwnNamespace(incomplete)}) == 1`],
-    summary: 'The last MatrixKV backup lacks keyspaces.',
-    description: `The last backup of MatrixKVBackup ${NAMESPACE}{{ $labels.name }} could not read all keyspaces.`,
+    summary: 'The last MatrixKV backup is incomplete.',
+    description: `The last backup of MatrixKVBackup ${NAMESPACE}{{ $labels.name }} could not read all data.`,
   };
 }
 

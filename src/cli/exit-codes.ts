@@ -35,7 +35,7 @@ export const EXIT_CODE_HELP = `Exit codes:
   9  watch: the cluster no longer has the changes after the token; scan, export: the keyspace
      has compacted the revision that was being read, or the snapshot was lost
  10  lock: the lock was lost while the command ran; lease keep-alive: the lease was lost
- 11  backup create: the backup was written, but lacks keyspaces that could not be read`;
+ 11  backup create: the backup was written, but lacks data that could not be read`;
 
 /** A command failure. The message states the problem and then the remedy. */
 export class CliError extends Error {

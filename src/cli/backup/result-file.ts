@@ -14,7 +14,13 @@ const MISSING_NAMES_MAX = 10;
 export interface CommandResult {
   readonly backup: Pick<
     BackupSummary,
-    'name' | 'backupId' | 'takenAt' | 'keys' | 'sizeBytes' | 'missingKeyspaces'
+    | 'name'
+    | 'backupId'
+    | 'takenAt'
+    | 'keys'
+    | 'sizeBytes'
+    | 'missingKeyspaces'
+    | 'missingNativeKeys'
   >;
   readonly uploadedBytes?: number;
   readonly pauseMs?: number;
@@ -40,11 +46,11 @@ export async function withResultFile<Result extends CommandResult>(
   const { name, backupId, takenAt, keys, sizeBytes, missingKeyspaces: names } = result.backup;
   const { uploadedBytes, pauseMs, outcome, keyspace } = result;
   const summary = { name, backupId, takenAt: formatTime(takenAt), keys, sizeBytes };
-  const missing = names &&
-    keyspace === undefined && {
-      missing: names.length,
-      missingKeyspaces: names.slice(0, MISSING_NAMES_MAX),
-    };
+  const missing = keyspace === undefined && {
+    missing: names?.length,
+    missingKeyspaces: names?.slice(0, MISSING_NAMES_MAX),
+    missingNativeKeys: result.backup.missingNativeKeys,
+  };
   const restored = keyspace && { revision: keyspace.revision, restoredKeys: keyspace.keys };
   const json = { ...summary, uploadedBytes, pauseMs, outcome, ...restored, ...missing };
   await write(path, `${JSON.stringify(json)}\n`);

@@ -58,7 +58,7 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
   });
   const missing = describeMissing(backup);
   if (missing === undefined) return;
-  const text = `Backup ${backup.name} lacks ${missing}, which could not be read. It holds everything else: see \`mkv keyspace list\``;
+  const text = `Backup ${backup.name} lacks ${missing}, which could not be read. It holds everything else: see \`mkv ${backup.missingNativeKeys ? 'status' : 'keyspace list'}\``;
   throw new CliError('incomplete', text);
 }
 
@@ -69,13 +69,13 @@ async function create(
   const shared = {
     ...session,
     keyspaces: httpKeyspaceService(target, session.clock),
+    changes: httpChangeService(target, session.clock),
     isFull: options.full === true,
     bytesPerSecondMax: options.rate,
   };
   if (options.keyspace !== undefined) {
     const names = options.keyspace.map((name) => checkKeyspaceName(name));
-    const changes = httpChangeService(target, session.clock);
-    return { ...(await createKeyspaceBackup({ ...shared, changes, names })), pauseMs: 0 };
+    return { ...(await createKeyspaceBackup({ ...shared, names })), pauseMs: 0 };
   }
   return await createBackup({
     ...shared,

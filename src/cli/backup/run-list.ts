@@ -2,6 +2,7 @@
 
 import { basesOf, findPeriods } from '../../lib/backup/continuous/periods.ts';
 import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
+import { chosenKeyspaces } from '../../lib/backup/format/manifest-scope.ts';
 import { listBackups } from '../../lib/backup/list-backups.ts';
 import type { Storage } from '../../lib/backup/location/objects.ts';
 import { newestOfEachInstance } from '../../lib/backup/retention/cluster-instances.ts';
@@ -93,9 +94,11 @@ function toTable(backups: readonly BackupSummary[]): string {
 }
 
 function describeKeyspaces(backup: BackupSummary): string | number {
-  const { keyspaces = 0, onlyKeyspaces, missingKeyspaces } = backup;
-  const held = onlyKeyspaces ? `only ${onlyKeyspaces.map(({ name }) => name).join()}` : keyspaces;
-  return missingKeyspaces ? `${held}, missing ${missingKeyspaces.join()}` : held;
+  const { keyspaces = 0, missingKeyspaces = [], missingNativeKeys } = backup;
+  const chosen = chosenKeyspaces(backup);
+  const held = chosen ? `only ${chosen.join()}` : keyspaces;
+  const missing = [...(missingNativeKeys ? ['the native keys'] : []), ...missingKeyspaces];
+  return missing.length > 0 ? `${held}, missing ${missing.join()}` : held;
 }
 
 function toRow(backup: BackupSummary): (string | number)[] {

@@ -45,8 +45,15 @@ export function warnOfUnreadable(terminal: Terminal, backups: readonly Unreadabl
 }
 
 /** `keyspace a`, or `12 keyspaces (a, b, …)`. Undefined if the backup is complete. */
-export function describeMissing({ missingKeyspaces }: Scope): string | undefined {
-  return missingKeyspaces && describeNames(missingKeyspaces);
+export function describeMissing({
+  missingKeyspaces,
+  missingNativeKeys,
+}: Scope): string | undefined {
+  const keyspaces = missingKeyspaces && describeNames(missingKeyspaces);
+  if (!missingNativeKeys) return keyspaces;
+  return keyspaces
+    ? `the native keys, the users and ${keyspaces}`
+    : 'the native keys and the users';
 }
 
 function describeNames(names: readonly string[]): string {

@@ -11,6 +11,7 @@ import { readManifest } from './location/manifests.ts';
 import {
   hasSeveralClusters,
   instanceOf,
+  mayBeSameCluster,
   newestOfEachInstance,
 } from './retention/cluster-instances.ts';
 
@@ -55,6 +56,16 @@ export async function defaultBackupName(
   const other = candidates.find((backup) => backup.name !== name);
   if (other !== undefined && candidates.length > 1) {
     const text = `Taking the newest backup, ${name}. If the cluster was recreated after ${describe(other)}, choose with --backup`;
+    notify(context, text);
+  }
+  const newer = backups.findLast(
+    (backup) =>
+      backup.missingNativeKeys &&
+      backup.name > name &&
+      candidates.some((one) => mayBeSameCluster(one, backup)),
+  );
+  if (keyspace === undefined && newer !== undefined) {
+    const text = `Taking backup ${name}, because the newer ${newer.name} lacks the native keys. Restore its keyspaces with --keyspace NAME --replace`;
     notify(context, text);
   }
   return name;

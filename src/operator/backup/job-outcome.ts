@@ -111,7 +111,7 @@ export function describeSuccess({ job, name, keys, revision }: Success): string 
 export function describeIncomplete({ job, name, missingKeyspaces = [] }: Success): string {
   const subject = name === undefined ? `the backup of Job ${job}` : `backup ${name}`;
   const names = missingKeyspaces.join(', ') || 'see `mkv backup list`';
-  return `${subject} lacks keyspaces that could not be read: ${names}`;
+  return `${subject} lacks data that could not be read: ${names}`;
 }
 
 /** Undefined until mkv has exited. */

@@ -1,9 +1,11 @@
-// Backups that hold less than their cluster: those of single keyspaces, and those that lack one.
+// Backups that hold less than their cluster: those of single keyspaces, and those that lack a part.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
+import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import { createBackup } from '../../../src/lib/backup/create/create-backup.ts';
 import { defaultBackupName } from '../../../src/lib/backup/default-backup.ts';
 import { manifestObject } from '../../../src/lib/backup/format/object-names.ts';
 import { readBackupRange } from '../../../src/lib/backup/read-backup-range.ts';
@@ -11,7 +13,7 @@ import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { EMPTY } from '../../../src/lib/kernel/bytes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { textOf } from './feature-cluster.ts';
-import { startBackups } from './keyspace-backup-cluster.ts';
+import { failing, startBackups } from './keyspace-backup-cluster.ts';
 
 const TIME = Date.UTC(2027, 0, 1);
 const store = new MemoryStore({ wallNow: () => TIME });
@@ -99,7 +101,8 @@ test('a backup saves the other keyspaces if one is lost at any step', async () =
   await assert.rejects(source.backUpOnly(['typo']), { code: 'NOT_FOUND' });
 });
 
-test('a keyspace that has lost its quorum delays neither the snapshot nor the others', async () => {
+/** Four keyspaces on five stores. `lose` kills two stores, and returns what has lost its quorum. */
+async function startSpread() {
   const stores = ['n5', 'n6', 'n7', 'n8', 'n9'];
   const configOf = (name: string) => ({
     roles: { isProphet: name < 'n4', isData: stores.includes(name) },
@@ -117,16 +120,69 @@ test('a keyspace that has lost its quorum delays neither the snapshot nor the ot
       .map((shard) => keyspaceOf(shard) ?? 'native');
   };
   const pairs = stores.flatMap((a) => stores.filter((b) => a < b).map((b) => [a, b]));
-  const pair = pairs.find((one) => lostWith(one).length > 0 && !lostWith(one).includes('native'));
-  assert.ok(pair, 'Two nodes share only keyspaces');
-  const lost = lostWith(pair);
-  for (const name of pair) world.cluster.kill(name);
+  const lose = (isWanted: (lost: readonly string[]) => boolean): string[] => {
+    const pair = pairs.find((one) => isWanted(lostWith(one)));
+    assert.ok(pair, 'Two nodes share the wanted shards');
+    const lost = lostWith(pair);
+    for (const name of pair) world.cluster.kill(name);
+    return lost;
+  };
+  return { world, names, lose };
+}
 
+test('a keyspace that has lost its quorum delays neither the snapshot nor the others', async () => {
+  const { world, names, lose } = await startSpread();
+  const lost = lose((some) => some.length > 0 && !some.includes('native'));
   const { backup } = await world.backUp();
   assert.deepEqual([backup.missingKeyspaces, backup.keyspaces], [lost, names.length - lost.length]);
   const keyspace = names.find((name) => !lost.includes(name)) ?? '';
   await world.backUpOnly([keyspace]);
   assert.equal((await world.restoreOne({ keyspace, replace: true })).outcome, 'restored');
+});
+
+test('a native shard that has lost its quorum leaves a backup of the keyspaces', async () => {
+  const { world, names, lose } = await startSpread();
+  await world.backUp();
+  const complete = (await world.backUp()).backup.name;
+  const lost = lose((some) => some.includes('native') && some.length <= names.length);
+  const keyspace = names.find((name) => !lost.includes(name)) ?? '';
+  await world.put('key', 'newer', { keyspace });
+  const creating = createBackup({
+    ...world.context,
+    snapshots: world.cluster.member('n4').node.snapshots,
+  });
+  // The attempts to take a snapshot last longer than `settle` waits.
+  await world.cluster.run(120_000);
+  const { backup } = await world.cluster.settle(creating);
+  assert.deepEqual(
+    [backup.missingNativeKeys, backup.missingKeyspaces ?? []],
+    [true, lost.slice(1)],
+  );
+  const { kept } = await world.prune({ created: [backup.name] });
+  assert.deepEqual(
+    kept.map(({ name }) => name),
+    [complete, backup.name],
+  );
+  await world.restoreOne({ keyspace, replace: true });
+  assert.deepEqual(await world.pairs({ keyspace }), ['key=newer']);
+
+  const empty = await startBackups({ store, wallTime: TIME + 3_600_000 }, { awaitsRestore: true });
+  await assert.rejects(empty.restore({ name: backup.name }), { text: /holds only keyspaces/ });
+  assert.equal((await empty.restore()).backup.name, complete);
+  assert.match(empty.notices.join(), new RegExp(`${backup.name} lacks the native keys`));
+});
+
+test('backups without the native keys count as those of the cluster', async () => {
+  const create = () => Promise.reject(new MatrixError('UNAVAILABLE', 'No leader'));
+  const snapshots = { ...cluster.member('n4').node.snapshots, create } as SnapshotService;
+  const ofK = await nameOf(source.backUpOnly(['k']));
+  const lastCopy = await nameOf(source.backUp());
+  const incomplete = await nameOf(source.backUp({ snapshots }));
+  assert.deepEqual(await keptBy(), [ofK, lastCopy, incomplete]);
+  const complete = await nameOf(source.backUp());
+  assert.deepEqual(await keptBy(), [ofK, complete]);
+  const keyspaces = source.intercepted(failing('read', { code: 'HISTORY_GONE', times: 99 }));
+  await assert.rejects(source.backUp({ snapshots, keyspaces }), { text: /take a snapshot/ });
 });
 
 test('a failure of the storage does not count as a missing keyspace', async (t) => {

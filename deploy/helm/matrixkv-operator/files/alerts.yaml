@@ -252,8 +252,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The last MatrixKV backup lacks keyspaces.
-          description: The last backup of MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} could not read all keyspaces.
+          summary: The last MatrixKV backup is incomplete.
+          description: The last backup of MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} could not read all data.
           runbook: docs/operate/runbook.md#matrixkvbackupincomplete
       - alert: MatrixKVKeyspaceNotReady
         expr: max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_keyspace_ready)[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 0

@@ -1,19 +1,13 @@
 // Copies the keyspaces of a cluster. They are not part of the snapshot, because a keyspace can read
 // a past revision, and no transaction spans two of them. One that fails does not stop the others.
 
-import type { KeyspaceSurvey } from '../../api/keyspace/keyspace-service.ts';
+import type { KeyspaceStatus, KeyspaceSurvey } from '../../api/keyspace/keyspace-service.ts';
 import { notify } from '../context.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
 import type { Scope } from '../format/manifest-scope.ts';
 import { callOptions } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
-import {
-  copyKeyspace,
-  type KeyspaceCopy,
-  KeyspaceReadError,
-  readStatus,
-  withRestarts,
-} from './copy-keyspace.ts';
+import { type KeyspaceCopy, KeyspaceReadError, readStatus, withRestarts } from './copy-keyspace.ts';
 
 export const KEYSPACES_MAX = 4;
 /** An unavailable keyspace gets a second chance, because it may have been electing a leader. */
@@ -23,9 +17,12 @@ export interface CopiedKeyspaces extends Pick<Scope, 'missingKeyspaces'> {
   readonly keyspaces: readonly BackupKeyspace[];
 }
 
+type CopyOne = (copy: KeyspaceCopy, status: KeyspaceStatus) => Promise<BackupKeyspace>;
+
 export async function copyKeyspaces(
   copy: KeyspaceCopy,
   { keyspaces: listed, unavailable }: KeyspaceSurvey,
+  copyOne: CopyOne,
 ): Promise<CopiedKeyspaces> {
   const copied: BackupKeyspace[] = [];
   const missing: string[] = [];
@@ -46,7 +43,9 @@ export async function copyKeyspaces(
   const tasks = { items: names, tasksMax: KEYSPACES_MAX, signal: copy.signal };
   await forEachConcurrently(tasks, async (name, signal) => {
     try {
-      const keyspace = await withRestarts({ ...copy, signal }, (one) => copyIfOpen(one, name));
+      const keyspace = await withRestarts({ ...copy, signal }, (one) =>
+        copyIfOpen(one, name, copyOne),
+      );
       if (keyspace !== undefined) copied.push(keyspace);
     } catch (error) {
       if (!(error instanceof KeyspaceReadError)) throw error;
@@ -59,12 +58,16 @@ export async function copyKeyspaces(
   };
 }
 
-async function copyIfOpen(copy: KeyspaceCopy, name: string): Promise<BackupKeyspace | undefined> {
+async function copyIfOpen(
+  copy: KeyspaceCopy,
+  name: string,
+  copyOne: CopyOne,
+): Promise<BackupKeyspace | undefined> {
   const status = await readStatus(copy, name).catch((error: unknown) => {
     if (error instanceof KeyspaceReadError && error.code === 'NOT_FOUND') return undefined;
     throw error;
   });
-  if (status?.phase === 'open') return await copyKeyspace(copy, status);
+  if (status?.phase === 'open') return await copyOne(copy, status);
   const reason = status?.phase === 'loading' ? 'is still being loaded' : 'was deleted';
   notify(copy, `Leaving out keyspace ${name}, which ${reason}`);
   return undefined;

@@ -1,5 +1,6 @@
 // Backs up a cluster: one snapshot of the native keys, and then each keyspace that can be read.
 
+import type { ChangeService } from '../../api/keyspace/change-service.ts';
 import type { KeyspaceService, KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
 import type { ClusterSnapshot } from '../api/snapshot-service.ts';
 import { notify, startProgress } from '../context.ts';
@@ -15,10 +16,12 @@ import {
   rolledBack,
   withLockedLocation,
 } from './backup-steps.ts';
+import { copyKeyspace } from './copy-keyspace.ts';
 import { copyKeyspaces } from './copy-keyspaces.ts';
 import { copySnapshot } from './copy-snapshot.ts';
+import { copyWithoutNativeKeys } from './create-keyspace-backup.ts';
 import { SnapshotLostError } from './shard-reader.ts';
-import { type SnapshotContext, withSnapshot } from './snapshot-lease.ts';
+import { NoSnapshotError, type SnapshotContext, withSnapshot } from './snapshot-lease.ts';
 
 const PAUSE_MAX_MS = 5_000;
 const SNAPSHOTS_MAX = 4;
@@ -26,6 +29,8 @@ const SNAPSHOTS_MAX = 4;
 export interface CreateOptions extends BackupOptions, SnapshotContext {
   /** Without it, the backup has no keyspaces. */
   readonly keyspaces?: KeyspaceService;
+  /** Without it, the backup fails if the native keys are unavailable. */
+  readonly changes?: ChangeService;
   readonly isPerShard?: boolean;
   readonly pauseMaxMs?: number;
 }
@@ -36,7 +41,7 @@ export interface CreateResult extends BackupResult {
   readonly skippedShards: number;
 }
 
-/** It succeeds without the keyspaces that are unavailable: see `missingKeyspaces` of the result. */
+/** It succeeds without the parts that are unavailable: see the `Scope` of the result. */
 export function createBackup(options: CreateOptions): Promise<CreateResult> {
   return withLockedLocation(options, async (location) => {
     // Each snapshot starts with an empty list of shards, so a backup never mixes two of them.
@@ -44,7 +49,10 @@ export function createBackup(options: CreateOptions): Promise<CreateResult> {
       try {
         return await copyCluster(options, location);
       } catch (error) {
-        if (!(error instanceof SnapshotLostError) || attempt === SNAPSHOTS_MAX) throw error;
+        if (!(error instanceof NoSnapshotError)) throw error;
+        if (!(error instanceof SnapshotLostError) || attempt === SNAPSHOTS_MAX) {
+          return await copyOnlyKeyspaces(options, { location, error });
+        }
         notify(options, `${error.text}. Starting over with a new snapshot`);
       }
     }
@@ -85,11 +93,25 @@ async function copyCluster(
   const { keyspaces = [], missingKeyspaces } =
     service === undefined
       ? {}
-      : await copyKeyspaces({ ...copy, advance, keyspaces: service }, survey);
+      : await copyKeyspaces({ ...copy, advance, keyspaces: service }, survey, copyKeyspace);
   const { clusterId, instanceId, policy, pauseMs } = snapshot;
   const origin = { clusterId, instanceId, takenAt: Math.floor(snapshot.takenAt), isPerShard };
   const result = await location.commit({ ...origin, missingKeyspaces, shards, keyspaces, policy });
   return { ...result, pauseMs, skippedShards };
+}
+
+async function copyOnlyKeyspaces(
+  options: CreateOptions,
+  { location, error }: { readonly location: LockedLocation; readonly error: NoSnapshotError },
+): Promise<CreateResult> {
+  const { keyspaces, changes } = options;
+  const result =
+    keyspaces &&
+    changes &&
+    (await copyWithoutNativeKeys({ ...options, keyspaces, changes }, location));
+  if (result === undefined) throw error;
+  notify(options, `${error.text}. Saved only the keyspaces`);
+  return { ...result, pauseMs: 0, skippedShards: 0 };
 }
 
 function checkSameHistory(

@@ -8,7 +8,10 @@ import { must } from '../../kernel/assert.ts';
 import { notify, startProgress } from '../context.ts';
 import { chunksOf } from '../format/manifest.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
+import type { Scope } from '../format/manifest-scope.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { throwIfCancelled } from '../tasks/cancellation.ts';
+import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import {
   type BackupOptions,
@@ -26,7 +29,10 @@ import {
   readStatus,
   withRestarts,
 } from './copy-keyspace.ts';
-import { KEYSPACES_MAX } from './copy-keyspaces.ts';
+import { copyKeyspaces, KEYSPACES_MAX } from './copy-keyspaces.ts';
+
+/** Short, because the snapshot has already waited for the cluster. */
+const SURVEY_PATIENCE_MS = 2_000;
 
 export interface KeyspaceBackupOptions extends BackupOptions {
   readonly keyspaces: KeyspaceService;
@@ -61,27 +67,63 @@ export function createKeyspaceBackup(options: KeyspaceBackupOptions): Promise<Ba
     });
     if (failures.length === names.length) throw must(failures[0], 'A backup needs a keyspace');
     for (const { text } of failures) notify(options, `${text}. Continuing without it`);
-    const copied = names.flatMap((name) => copies.get(name) ?? []);
-    const { clusterId, instanceId } = must(copied[0], 'A keyspace must have been copied').head;
-    return await location.commit({
-      clusterId,
-      instanceId,
-      takenAt: Math.max(...copied.map(({ head }) => head.at)),
-      isPerShard: false,
-      onlyKeyspaces: copied.map(({ keyspace: { name }, head: { historyId, revision, at } }) => {
-        return { name, historyId, revision, at };
-      }),
+    return await commit(location, {
+      copied: names.flatMap((name) => copies.get(name) ?? []),
       missingKeyspaces: failures.length > 0 ? names.filter((name) => !copies.has(name)) : undefined,
-      shards: [],
-      keyspaces: copied.map(({ keyspace }) => keyspace),
-      policy: EMPTY_POLICY,
     });
+  });
+}
+
+/** For a cluster that has no snapshot. Undefined if no keyspace can be read either. */
+export async function copyWithoutNativeKeys(
+  options: Omit<KeyspaceBackupOptions, 'names'>,
+  location: LockedLocation,
+): Promise<BackupResult | undefined> {
+  const survey = await callWithRetries(options, {
+    action: 'list the keyspaces',
+    call: (call) => options.keyspaces.survey(call),
+    patienceMs: SURVEY_PATIENCE_MS,
+  }).catch(() => throwIfCancelled(options.signal));
+  if (survey === undefined) return undefined;
+  const copy = { ...options, ...location.transfer, advance: startProgress(options, 0) };
+  const copies = new Map<string, Copied>();
+  const { keyspaces, missingKeyspaces } = await copyKeyspaces(
+    copy,
+    survey,
+    async (attempt, { name }) => {
+      const copied = await copyAtHead({ ...copy, ...attempt }, { name, location });
+      copies.set(name, copied);
+      return copied.keyspace;
+    },
+  );
+  const copied = keyspaces.flatMap(({ name }) => copies.get(name) ?? []);
+  if (copied.length === 0) return undefined;
+  return await commit(location, { copied, missingKeyspaces, missingNativeKeys: true });
+}
+
+function commit(
+  location: LockedLocation,
+  { copied, ...missing }: Omit<Scope, 'onlyKeyspaces'> & { readonly copied: readonly Copied[] },
+): Promise<BackupResult> {
+  const { clusterId, instanceId } = must(copied[0], 'A keyspace must have been copied').head;
+  return location.commit({
+    clusterId,
+    instanceId,
+    takenAt: Math.max(...copied.map(({ head }) => head.at)),
+    isPerShard: false,
+    onlyKeyspaces: copied.map(({ keyspace: { name }, head: { historyId, revision, at } }) => {
+      return { name, historyId, revision, at };
+    }),
+    ...missing,
+    shards: [],
+    keyspaces: copied.map(({ keyspace }) => keyspace),
+    policy: EMPTY_POLICY,
   });
 }
 
 /** A new history compacts all earlier revisions, so the keys belong to the history of the head. */
 async function copyAtHead(
-  copy: KeyspaceCopy & KeyspaceBackupOptions,
+  copy: KeyspaceCopy & Omit<KeyspaceBackupOptions, 'names'>,
   { name, location }: { readonly name: string; readonly location: LockedLocation },
 ): Promise<Copied> {
   const head = await callKeyspace(copy, {

@@ -11,10 +11,10 @@ import {
 import { notify } from '../context.ts';
 import { throwIfCancelled } from '../tasks/cancellation.ts';
 import { backOff, CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
-import type { SnapshotContext } from './snapshot-lease.ts';
+import { NoSnapshotError, type SnapshotContext } from './snapshot-lease.ts';
 
 /** No store can serve the shard any more. Only a new snapshot helps. */
-export class SnapshotLostError extends MatrixError {
+export class SnapshotLostError extends NoSnapshotError {
   constructor(shard: SnapshotShard, cause: MatrixError) {
     const text = `No store can serve the snapshot of shard ${shard.shardId}: ${cause.text}`;
     super('UNAVAILABLE', text, { cause });

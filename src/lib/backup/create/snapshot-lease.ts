@@ -1,7 +1,7 @@
 // Holds a cluster snapshot while a backup reads it: renews its lease, and releases it at the end.
 
 import { every } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import type { ShardId } from '../../kernel/ids.ts';
 import {
   type ClusterSnapshot,
@@ -15,6 +15,9 @@ import { CALL_TIMEOUT_MS, callOptions, callWithRetries } from '../tasks/retried-
 /** Several renewals in a row may fail before the lease expires. */
 const RENEW_MS = SNAPSHOT_LEASE_MS / 6;
 const RELEASE_TIMEOUT_MS = 5_000;
+
+/** Tells unavailable native keys from an unavailable storage. */
+export class NoSnapshotError extends MatrixError {}
 
 export interface SnapshotContext extends BackupContext {
   readonly snapshots: SnapshotService;
@@ -36,6 +39,9 @@ export async function withSnapshot<Result>(
     timeoutMs: request.pauseMaxMs + CALL_TIMEOUT_MS,
     // The call gets no signal, because only its response says which snapshot to release.
     call: ({ deadline }) => snapshots.create(request, { deadline }),
+  }).catch((error: unknown) => {
+    if (!(error instanceof MatrixError) || isFinal(error)) throw error;
+    throw new NoSnapshotError(error.code, error.text, { cause: error });
   });
   const done: ShardId[] = [];
   const ended = new AbortController();

@@ -2,6 +2,7 @@
 
 import { isKeyspaceName } from '../../api/keyspace/keyspace-name.ts';
 import {
+  booleanIn,
   type JsonObject,
   numberIn,
   objectsIn,
@@ -18,6 +19,11 @@ export interface Scope {
   readonly onlyKeyspaces?: readonly KeyspaceMoment[] | undefined;
   /** The keyspaces that it should have, but that could not be read. Absent if there are none. */
   readonly missingKeyspaces?: readonly string[] | undefined;
+  /**
+   * It is a backup of the cluster, which had no snapshot. It has `onlyKeyspaces` too, so a release
+   * that ignores this field neither restores a cluster from it, nor prunes a complete one for it.
+   */
+  readonly missingNativeKeys?: true | undefined;
 }
 
 /** The revision of a keyspace at one time. No change up to it is newer. */
@@ -33,6 +39,11 @@ export interface KeyspaceMoment extends Mark {
   readonly historyId: string;
 }
 
+/** The keyspaces that the user chose. Undefined for a backup of the cluster, complete or not. */
+export function chosenKeyspaces(scope: Scope): readonly string[] | undefined {
+  return scope.missingNativeKeys ? undefined : scope.onlyKeyspaces?.map(({ name }) => name);
+}
+
 /** Throws an Error that says what is invalid, like the functions below. */
 export function readScope(header: JsonObject): Scope {
   return {
@@ -42,6 +53,8 @@ export function readScope(header: JsonObject): Scope {
     ...('missingKeyspaces' in header && {
       missingKeyspaces: stringsIn(header, 'missingKeyspaces').map(checkName),
     }),
+    ...('missingNativeKeys' in header &&
+      booleanIn(header, 'missingNativeKeys') && { missingNativeKeys: true }),
   };
 }
 

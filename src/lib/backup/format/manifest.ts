@@ -115,17 +115,10 @@ export function encodeManifest(
   backup: Origin & ManifestBody,
   { key, random }: { readonly key: BackupKey | undefined; readonly random: Random },
 ): Uint8Array {
-  const { name, clusterId, instanceId, takenAt, isPerShard, onlyKeyspaces, missingKeyspaces } =
-    backup;
-  const origin = {
-    name,
-    clusterId,
-    instanceId,
-    takenAt,
-    isPerShard,
-    onlyKeyspaces,
-    missingKeyspaces,
-  };
+  const { name, clusterId, instanceId, takenAt, isPerShard } = backup;
+  const { onlyKeyspaces, missingKeyspaces, missingNativeKeys } = backup;
+  const scope = { onlyKeyspaces, missingKeyspaces, missingNativeKeys };
+  const origin = { name, clusterId, instanceId, takenAt, isPerShard, ...scope };
   const header = { format: formatOf(backup), ...origin, keyId: key?.id, ...totalsOf(backup) };
   const headerLine = utf8(`"header":${JSON.stringify(header)},\n`);
   const json = JSON.stringify(bodyToJson(backup));

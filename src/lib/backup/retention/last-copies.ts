@@ -1,10 +1,12 @@
-// Protects the last copy of a keyspace that newer backups of its cluster could not read. The newest
-// backup that names it as missing stays too, or the next prune would take it for a deleted one.
+// Protects the last copy of the native keys, or of a keyspace, that newer backups of the cluster
+// could not read. The newest backup that names a keyspace as missing stays too, or the next prune
+// would take the keyspace for a deleted one.
 
 import type { Manifest } from '../format/manifest.ts';
+import { chosenKeyspaces } from '../format/manifest-scope.ts';
 
 export class LastCopies {
-  /** By cluster and keyspace: what the newest backup that knows of it says. */
+  /** By cluster and part: what the newest backup that knows of it says. */
   readonly #states = new Map<string, 'missing' | 'saved'>();
 
   /** Takes backups newest first. Returns why this one must stay, if it must. */
@@ -13,18 +15,21 @@ export class LastCopies {
     { group, isIntact }: { readonly group: string; readonly isIntact: boolean },
   ): string | undefined {
     // The backups of single keyspaces are counted by keyspace, so a missing one displaces nothing.
-    if (summary.onlyKeyspaces !== undefined) return undefined;
+    if (chosenKeyspaces(summary) !== undefined) return undefined;
+    const missing = summary.missingKeyspaces?.map((name) => `keyspace ${name}`) ?? [];
+    const saved = keyspaces.map(({ name }) => `keyspace ${name}`);
+    (summary.missingNativeKeys ? missing : saved).push('the native keys');
     let need: string | undefined;
-    for (const name of summary.missingKeyspaces ?? []) {
-      if (this.#states.has(`${group} ${name}`)) continue;
-      this.#states.set(`${group} ${name}`, 'missing');
-      need = `it records that keyspace ${name} is missing. Use \`mkv backup delete\` if that keyspace is permanently lost`;
+    for (const part of missing) {
+      if (this.#states.has(`${group} ${part}`)) continue;
+      this.#states.set(`${group} ${part}`, 'missing');
+      need = `it records the absence of ${part}. Use \`mkv backup delete\` if that data is permanently lost`;
     }
-    for (const { name } of keyspaces) {
-      if (this.#states.get(`${group} ${name}`) === 'missing') {
-        need = `it has the last copy of keyspace ${name}`;
+    for (const part of saved) {
+      if (this.#states.get(`${group} ${part}`) === 'missing') {
+        need = `it has the last copy of ${part}`;
       }
-      if (isIntact) this.#states.set(`${group} ${name}`, 'saved');
+      if (isIntact) this.#states.set(`${group} ${part}`, 'saved');
     }
     return need;
   }

@@ -4,6 +4,7 @@ import { counted } from '../../kernel/quantity.ts';
 import { asResult, BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
 import { type BackupSummary, chunksOf, type Manifest } from '../format/manifest.ts';
+import { chosenKeyspaces } from '../format/manifest-scope.ts';
 import { listChunks } from '../location/chunks.ts';
 import type { Hold, LockSurvey } from '../location/lock.ts';
 import { listBackupNames, readManifest, type UnreadableBackup } from '../location/manifests.ts';
@@ -99,9 +100,9 @@ async function keepNewest(options: BackupContext & KeepNewest): Promise<Rule> {
   let namesakes = 0;
   return {
     isObsolete(manifest) {
-      const { name, clusterId, onlyKeyspaces } = manifest.summary;
+      const { name, clusterId } = manifest.summary;
       const group = groups.add(manifest);
-      const series = onlyKeyspaces?.map((keyspace) => `${group} ${keyspace.name}`) ?? [group];
+      const series = chosenKeyspaces(manifest.summary)?.map((one) => `${group} ${one}`) ?? [group];
       const isSurplus = series.every(
         (one) => (counts.get(one) ?? 0) >= keep && (created === undefined || renewed.has(one)),
       );
