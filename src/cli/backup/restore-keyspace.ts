@@ -4,9 +4,10 @@ import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { BackupError } from '../../lib/backup/backup-error.ts';
 import type { WantedMoment } from '../../lib/backup/continuous/find-moment.ts';
 import type { Import } from '../../lib/backup/restore/keyspace-import.ts';
-import { restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
+import { finishedChoice, restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
 import { formatTime } from '../../lib/kernel/clock.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
+import { CliError } from '../exit-codes.ts';
 import { warnAfterImport } from '../keyspace/full-warning.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 import { keyspacesOf } from '../keyspace/keyspace-options.ts';
@@ -15,6 +16,9 @@ import type { CommandResult } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
 import { afterChanges, toCliError, withStorage } from './storage-session.ts';
 import { backupToJson, describeKeyspace } from './summaries.ts';
+
+/** The backup is gone, or another run has finished the restore. */
+const OVERTAKEN_CODES = ['NOT_FOUND', 'PRECONDITION_FAILED'];
 
 interface KeyspaceOptions extends StorageOptions {
   readonly keyspace: string;
@@ -28,10 +32,29 @@ interface KeyspaceOptions extends StorageOptions {
   readonly dryRun?: boolean;
 }
 
+/** A restore that has finished under this id succeeds, even if its backup was pruned since. */
 export async function restoreOneKeyspace(
   options: KeyspaceOptions,
   context: CommandContext,
 ): Promise<CommandResult> {
+  try {
+    return await restore(options, context);
+  } catch (error) {
+    if (options.restoreId === undefined || !OVERTAKEN_CODES.includes(CliError.from(error).code))
+      throw error;
+    const { service, limit } = await keyspacesOf(options, context);
+    const restoredAs = options.as ?? options.keyspace;
+    const status = await service.status(restoredAs, limit()).catch(() => undefined);
+    const name = finishedChoice(options, status)?.name;
+    if (name === undefined) throw error;
+    const outcome = 'already-restored';
+    if (options.output === 'json') printJson(context.terminal, { name, outcome, restoredAs });
+    else context.terminal.out(`Already restored keyspace ${restoredAs} from backup ${name}\n`);
+    return { backup: { name }, outcome };
+  }
+}
+
+async function restore(options: KeyspaceOptions, context: CommandContext): Promise<CommandResult> {
   const keyspace = checkKeyspaceName(options.keyspace);
   const as = checkKeyspaceName(options.as ?? keyspace);
   const target = await endpointsOf(options, context);

@@ -12,16 +12,8 @@ const RESULT_BYTES_MAX = 2_000;
 const MISSING_NAMES_MAX = 10;
 
 export interface CommandResult {
-  readonly backup: Pick<
-    BackupSummary,
-    | 'name'
-    | 'backupId'
-    | 'takenAt'
-    | 'keys'
-    | 'sizeBytes'
-    | 'missingKeyspaces'
-    | 'missingNativeKeys'
-  >;
+  /** Only the name is known of a backup that was pruned after its restore. */
+  readonly backup: Pick<BackupSummary, 'name'> & Partial<BackupSummary>;
   readonly uploadedBytes?: number;
   readonly pauseMs?: number;
   readonly outcome?: RestoreResult['outcome'];
@@ -45,7 +37,7 @@ export async function withResultFile<Result extends CommandResult>(
   }
   const { name, backupId, takenAt, keys, sizeBytes, missingKeyspaces: names } = result.backup;
   const { uploadedBytes, pauseMs, outcome, keyspace } = result;
-  const summary = { name, backupId, takenAt: formatTime(takenAt), keys, sizeBytes };
+  const summary = { name, backupId, takenAt: takenAt && formatTime(takenAt), keys, sizeBytes };
   const missing = keyspace === undefined && {
     missing: names?.length,
     missingKeyspaces: names?.slice(0, MISSING_NAMES_MAX),

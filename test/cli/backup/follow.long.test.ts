@@ -52,4 +52,13 @@ test('a keyspace returns to the moment before a delete', async (t) => {
   assert.equal((await node.mkv(['backup', 'create', location, ...some])).code, 11);
   const result = JSON.parse(await readFile(resultFile, 'utf8'));
   assert.partialDeepStrictEqual(result, { keys: 1, missing: 1, missingKeyspaces: ['absent'] });
+
+  const retried = [...restore, '--restore-id', 'job', '--skip-if-restored'];
+  await node.ok(retried);
+  await node.ok(['backup', 'create', location, '--keyspace', 'default', '--keep', '1']);
+  assert.match(await node.ok([...retried, '--result-file', resultFile]), /^Already restored/);
+  assert.deepEqual(JSON.parse(await readFile(resultFile, 'utf8')), {
+    name: result.name,
+    outcome: 'already-restored',
+  });
 });

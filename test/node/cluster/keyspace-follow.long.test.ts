@@ -411,3 +411,15 @@ test('a retried restore replaces once, and a new one replaces again', async () =
   assert.deepEqual(await restore(job), skipped);
   assert.deepEqual(await restore({ ...job, restoreId: 'job-2', name: backup.name }), replaced);
 });
+
+test('a restore does not replace again if an overlapping run with its id has finished', async () => {
+  await world.put('key', 'saved');
+  await world.backUpOnly(['k']);
+  const job = { keyspace: 'k', replace: true, skipIfRestored: true, restoreId: 'overlapping' };
+  const keyspaces = world.intercepted(async (method) => {
+    if (method === 'create') await restoreKeyspace({ ...world.context, ...job });
+  });
+  await assert.rejects(world.restoreOne({ ...job, keyspaces }), /Another run/);
+  const { replacement } = await world.status('k');
+  assert.deepEqual([replacement, await world.pairs()], [undefined, ['key=saved']]);
+});

@@ -18,6 +18,7 @@ import type { BackupKeyspace } from '../format/manifest-body.ts';
 import { checkPresent, sizeOf } from '../location/chunks.ts';
 import { type HoldOptions, withHeldBackup } from '../location/held-backup.ts';
 import { cancellable } from '../tasks/cancellation.ts';
+import { callWithRetries } from '../tasks/retried-call.ts';
 import {
   conflictOf,
   createKeyspace,
@@ -30,7 +31,7 @@ import {
 } from './keyspace-import.ts';
 import { loadChanges } from './load-changes.ts';
 import type { RestoreOptions, RestoreResult } from './restore-backup.ts';
-import { checkRestoreId, choiceIn } from './restore-source.ts';
+import { type Choice, checkRestoreId, choiceIn } from './restore-source.ts';
 
 export interface KeyspaceRestoreOptions
   extends ImportContext,
@@ -101,17 +102,24 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
   });
 }
 
+/** What a run with this id has restored, if one has finished and may not be repeated. */
+export function finishedChoice(
+  { restoreId, skipIfRestored }: Pick<KeyspaceRestoreOptions, 'restoreId' | 'skipIfRestored'>,
+  status: KeyspaceStatus | undefined,
+): Choice | undefined {
+  const counts = restoreId !== undefined && skipIfRestored === true && status?.phase === 'open';
+  return counts ? choiceIn(status.source, restoreId) : undefined;
+}
+
 /** The newest backup changes between two runs, not least because a restore causes a new one. */
 function earlierChoice(
-  { restoreId, skipIfRestored }: KeyspaceRestoreOptions,
+  options: KeyspaceRestoreOptions,
   existing: KeyspaceStatus | undefined,
 ): Pick<KeyspaceRestoreOptions, 'name' | 'moment'> {
-  if (restoreId === undefined || existing === undefined) return {};
-  const counts =
-    existing.phase === 'loading' || (existing.phase === 'open' && skipIfRestored === true);
+  if (options.restoreId === undefined || existing === undefined) return {};
+  const unfinished = existing.phase === 'loading' ? existing : existing.replacement;
   const choice =
-    choiceIn(existing.replacement?.source ?? '', restoreId) ??
-    (counts ? choiceIn(existing.source, restoreId) : undefined);
+    finishedChoice(options, existing) ?? choiceIn(unfinished?.source ?? '', options.restoreId);
   if (choice === undefined) return {};
   const { name, revision } = choice;
   return { name, moment: revision === undefined ? undefined : { revision } };
@@ -129,6 +137,7 @@ async function check(
   options: KeyspaceRestoreOptions,
   { job, existing }: Plan,
 ): Promise<RestoreResult['outcome']> {
+  if (finishedChoice(options, existing) !== undefined) return 'already-restored';
   const source = sourceOf(job);
   if (job.isReplacement && existing?.replacement?.source === source) return 'resumed';
   const isRestored = existing?.phase === 'open' && existing.source === source;
@@ -157,7 +166,7 @@ async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<Keyspa
   }
   const context = withProgress(options, plan);
   options.onBegin?.(job);
-  await createKeyspace(context, job);
+  await checkNotOvertaken(options, { job, status: await createKeyspace(context, job) });
   const loading =
     moment === undefined
       ? loadKeyspace(context, job).then(() => summarizeKeyspace(job.keyspace))
@@ -165,6 +174,23 @@ async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<Keyspa
   const content = await loading.catch(withAdvice(advice));
   await openKeyspace(context, job);
   return content;
+}
+
+/** The status is from after the replacement began, so it shows every switch before that. */
+async function checkNotOvertaken(
+  options: KeyspaceRestoreOptions,
+  { job, status }: { readonly job: Import; readonly status: KeyspaceStatus },
+): Promise<void> {
+  if (finishedChoice(options, status) === undefined) return;
+  const [name, source] = [job.name, sourceOf(job)];
+  if (status.replacement?.source === source) {
+    await callWithRetries(options, {
+      action: `discard the replacement of keyspace ${name}`,
+      call: (call) => options.keyspaces.discard({ name, source }, call),
+    });
+  }
+  const text = `Another run with the id ${job.restoreId} has restored keyspace ${name} meanwhile`;
+  throw new MatrixError('PRECONDITION_FAILED', text);
 }
 
 /** Only a replay can count the keys at a later moment. */

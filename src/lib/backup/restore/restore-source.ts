@@ -14,6 +14,11 @@ export interface Source {
   readonly restoreId?: string | undefined;
 }
 
+export interface Choice extends Pick<Source, 'revision'> {
+  /** Of the backup. */
+  readonly name: string;
+}
+
 export function formatSource({ backup, keyspace, revision, restoreId }: Source): string {
   const at = revision === undefined ? '' : ` at revision ${revision}`;
   const id = restoreId === undefined ? '' : ` for ${restoreId}`;
@@ -21,10 +26,7 @@ export function formatSource({ backup, keyspace, revision, restoreId }: Source):
 }
 
 /** What an earlier run with this id chose. Undefined if the source is that of another restore. */
-export function choiceIn(
-  source: string,
-  restoreId: string,
-): { readonly name: string; readonly revision: number | undefined } | undefined {
+export function choiceIn(source: string, restoreId: string): Choice | undefined {
   const [, name, revision, id] = SOURCE.exec(source) ?? [];
   if (name === undefined || id !== restoreId) return undefined;
   return { name, revision: revision === undefined ? undefined : Number(revision) };
