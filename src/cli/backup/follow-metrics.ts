@@ -4,6 +4,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { formatHostPort, type HostPort } from '../../lib/kernel/quantity.ts';
 import type { MetricTable } from '../../lib/telemetry/metric-table.ts';
+import { MetricValues } from '../../lib/telemetry/metric-values.ts';
+import { METRICS_CONTENT_TYPE, renderSamples } from '../../lib/telemetry/program-observer.ts';
 import { CliError } from '../exit-codes.ts';
 
 const LAG = 'matrixkv_backup_follow_lag_seconds';
@@ -26,10 +28,13 @@ export async function serveMetrics(
 ): Promise<Disposable> {
   const server = createServer(({ url = '' }, response) => {
     if (url.split('?')[0] !== '/metrics') response.writeHead(404).end();
-    else
-      response
-        .writeHead(200, { 'content-type': 'text/plain; version=0.0.4' })
-        .end(renderMetrics(lagsMs()));
+    else {
+      response.setHeader('content-type', METRICS_CONTENT_TYPE);
+      renderMetrics(lagsMs()).then(
+        (text) => response.end(text),
+        () => response.destroy(),
+      );
+    }
   });
   server.maxConnections = CONNECTIONS_MAX;
   server.timeout = IDLE_MS_MAX;
@@ -42,13 +47,9 @@ export async function serveMetrics(
   return { [Symbol.dispose]: () => server.close().closeAllConnections() };
 }
 
-/** The name of a keyspace needs no escaping. */
-export function renderMetrics(lagsMs: ReadonlyMap<string, number>): string {
-  const declare = (name: string): string =>
-    `# HELP ${name} ${FOLLOW_METRICS[name]?.help}\n# TYPE ${name} gauge\n`;
-  const lags = Array.from(
-    lagsMs,
-    ([name, ms]) => `${LAG}{keyspace="${name}"} ${Math.round(ms) / 1000}\n`,
-  );
-  return `${declare(LAG)}${lags.join('')}${declare(KEYSPACES)}${KEYSPACES} ${lagsMs.size}\n`;
+export function renderMetrics(lagsMs: ReadonlyMap<string, number>): Promise<string> {
+  const metrics = new MetricValues(FOLLOW_METRICS);
+  for (const [keyspace, ms] of lagsMs) metrics.gauge(LAG, Math.round(ms) / 1000, { keyspace });
+  metrics.gauge(KEYSPACES, lagsMs.size);
+  return renderSamples(metrics.samples());
 }

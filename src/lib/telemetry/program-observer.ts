@@ -20,6 +20,8 @@ const LOOP_SAMPLE_MS = 100;
  */
 const UNTYPED = /^nodejs_active_(?:handles|requests|resources)_total$/;
 
+export const METRICS_CONTENT_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
+
 export interface ObserverOptions {
   readonly level: 'debug' | 'info' | 'warn' | 'error';
   /** `auto` is `pretty` on a terminal and `json` elsewhere. */
@@ -64,20 +66,24 @@ export function observeProgram(options: ObserverOptions): ProgramObserver {
       const { droppedLines } = options.output;
       metrics.count(options.droppedLinesMetric, droppedLines - countedLines);
       countedLines = droppedLines;
-      const own = metrics.samples().map((metric) => ({ ...metric, aggregator: 'first' }));
       const ofProcess = (await registry.getMetricsAsJSON()).map((metric) => ({
         ...metric,
         type: UNTYPED.test(metric.name) ? 'untyped' : metric.type,
-        aggregator: 'first',
       }));
-      // This is prom-client's only public way to fill a registry with samples that exist already.
-      return AggregatorRegistry.aggregate([own, ofProcess]).metrics();
+      return renderSamples([...metrics.samples(), ...ofProcess]);
     },
-    metricsContentType: registry.contentType,
+    metricsContentType: METRICS_CONTENT_TYPE,
     close: () => {
       loopDelay.disable();
     },
   };
+}
+
+/** Renders them in the Prometheus text format. */
+export function renderSamples(metrics: readonly object[]): Promise<string> {
+  // This is prom-client's only public way to fill a registry with samples that exist already.
+  const all = metrics.map((metric) => ({ ...metric, aggregator: 'first' }));
+  return AggregatorRegistry.aggregate([all]).metrics();
 }
 
 function createLogger(options: ObserverOptions): Logger {

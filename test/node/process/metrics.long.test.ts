@@ -56,7 +56,7 @@ async function untilSums(sums: Readonly<Record<string, number>>): Promise<readon
 }
 
 async function scrapeAll(): Promise<readonly string[]> {
-  const follower = renderMetrics(new Map([['shop', 1500]]));
+  const follower = await renderMetrics(new Map([['shop', 1500]]));
   return [await scrape(nodes.url(0)), await scrapeOperatorRegistry(), follower];
 }
 
