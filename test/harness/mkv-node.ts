@@ -39,9 +39,9 @@ export class MkvNode {
   }
 
   /** Runs `mkv` as a process. */
-  spawn(args: readonly string[]): Started {
+  spawn(args: readonly string[], environment: Record<string, string> = {}): Started {
     return startProgram([MKV, '--timeout=60s', ...args], {
-      environment: { MKV_ENDPOINT: this.url },
+      environment: { MKV_ENDPOINT: this.url, ...environment },
     });
   }
 
