@@ -43,13 +43,14 @@ export function verifyBackup(options: BackupChoice): Promise<VerifiedBackup> {
 
 async function verifyFollowingChanges(
   options: BackupChoice,
-  { name, onlyKeyspaces = [] }: BackupSummary,
+  summary: BackupSummary,
 ): Promise<ReadonlyMap<string, VerifiedChanges | undefined>> {
   const changes = new Map<string, VerifiedChanges | undefined>();
-  if (onlyKeyspaces.length === 0) return changes;
+  const own = basesOf([summary]);
+  if (own.length === 0) return changes;
   const bases = basesOf((await listBackups(options)).backups);
-  for (const base of onlyKeyspaces) {
-    const advice = `Backup ${name} itself is intact, but not every moment after it can be restored. Run \`mkv backup create --keyspace ${base.name}\`, from which later ones can`;
+  for (const base of own) {
+    const advice = `Backup ${summary.name} itself is intact, but not every moment after it can be restored. Run \`mkv backup create --keyspace ${base.name}\`, from which later ones can`;
     changes.set(base.name, await verifyChanges(options, { base, bases }).catch(withAdvice(advice)));
   }
   return changes;

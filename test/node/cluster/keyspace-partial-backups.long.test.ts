@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import { basesOf } from '../../../src/lib/backup/continuous/periods.ts';
 import { createBackup } from '../../../src/lib/backup/create/create-backup.ts';
 import { defaultBackupName } from '../../../src/lib/backup/default-backup.ts';
 import { manifestObject } from '../../../src/lib/backup/format/object-names.ts';
@@ -179,6 +180,8 @@ test('backups without the native keys count as those of the cluster', async () =
   const lastCopy = await nameOf(source.backUp());
   const incomplete = await nameOf(source.backUp({ snapshots }));
   assert.deepEqual(await keptBy(), [ofK, lastCopy, incomplete]);
+  const bases = basesOf((await source.prune()).kept).map(({ backup }) => backup.name);
+  assert.deepEqual(bases, [ofK]);
   const complete = await nameOf(source.backUp());
   assert.deepEqual(await keptBy(), [ofK, complete]);
   const keyspaces = source.intercepted(failing('read', { code: 'HISTORY_GONE', times: 99 }));

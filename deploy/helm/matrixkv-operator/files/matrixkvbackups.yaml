@@ -314,8 +314,8 @@ spec:
                     takenAt: {type: string, format: date-time, description: The moment whose data the backup holds.}
                     keys: {type: integer, format: int64, description: The number of keys.}
                     sizeBytes: {type: integer, format: int64, description: The size of the backup.}
-                    incomplete: {type: boolean, description: The backup lacks keyspaces that could not be read.}
-                    missingKeyspaces: {type: array, maxItems: 10, items: {type: string, maxLength: 253}, description: The first ten of them.}
+                    incomplete: {type: boolean, description: The backup lacks native keys or keyspaces that could not be read.}
+                    missingKeyspaces: {type: array, maxItems: 10, items: {type: string, maxLength: 253}, description: The first ten missing keyspaces.}
                 lastFailure:
                   type: object
                   description: The most recent failure. It stays after a later success.

@@ -37,9 +37,10 @@ export interface Period {
   readonly bases: readonly Base[];
 }
 
-/** In the order of their revisions. */
+/** In the order of their revisions. No backup of the cluster is one: it has another retention. */
 export function basesOf(backups: readonly BackupSummary[]): Base[] {
   return backups
+    .filter((backup) => !backup.missingNativeKeys)
     .flatMap((backup) => backup.onlyKeyspaces?.map((moment) => ({ ...moment, backup })) ?? [])
     .sort((a, b) => a.revision - b.revision || a.at - b.at);
 }
