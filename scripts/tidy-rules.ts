@@ -287,6 +287,8 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/server/routes/input/batch-json.ts',
     'node/core/storage/buffer-garbage.ts',
     'lib/telemetry/metric-table.ts',
+    'lib/telemetry/metric-values.ts',
+    'lib/telemetry/program-observer.ts',
     'lib/telemetry/signals.ts',
     'lib/telemetry/standard-streams.ts',
     'lib/tls',
