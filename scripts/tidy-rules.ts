@@ -141,6 +141,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/features/machine',
   ],
   'node/features/etcd': [
+    'lib/tls',
     'lib/etcd-snapshot',
     'lib/grpc-server',
     'lib/kernel',

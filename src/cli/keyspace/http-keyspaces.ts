@@ -15,7 +15,7 @@ import type {
   KeyspaceStatus,
 } from '../../lib/api/keyspace/keyspace-service.ts';
 import type { WaitLimit } from '../../lib/kernel/budget.ts';
-import { toHex, view } from '../../lib/kernel/bytes.ts';
+import { EMPTY, toHex, view } from '../../lib/kernel/bytes.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { type JsonObject, objectsIn, parseObject } from '../../lib/kernel/json-reader.ts';
@@ -71,8 +71,9 @@ export function httpKeyspaceService(
       const isIdempotent = from !== undefined;
       return statusOf(await call({ method: 'POST', path: PATH, body, isIdempotent }, limit));
     },
-    configure: async ({ name, readOnly, ...settings }, limit) => {
-      const body = JSON.stringify({ ...settingsIn(settings), readOnly });
+    configure: async ({ name, readOnly, authEnabled, clientAuthorities, ...settings }, limit) => {
+      const modes = { readOnly, authEnabled, clientAuthorities };
+      const body = JSON.stringify({ ...settingsIn(settings), ...modes });
       const path = `${pathOf(name)}/configure`;
       return statusOf(await call({ ...IDEMPOTENT_POST, path, body }, limit));
     },
@@ -91,6 +92,12 @@ export function httpKeyspaceService(
       const body = await call({ method: 'GET', path: `${pathOf(name)}/leases` }, limit);
       return decode(() => decodeKeyspaceLeases(body));
     },
+    // A cluster has no such users while one of its nodes lacks the route.
+    users: (name, limit) =>
+      call({ method: 'GET', path: `${pathOf(name)}/users` }, limit).catch((error: unknown) => {
+        if (error instanceof MatrixError && error.text === OLDER_RELEASE) return EMPTY;
+        throw error;
+      }),
     load: async ({ name, source, ...content }, limit) => {
       const path = `${pathOf(name)}/load?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path, body: encodeKeyspaceContent(content) }, limit);
@@ -109,9 +116,9 @@ export function httpKeyspaceService(
       const path = `${pathOf(name)}/discard?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path }, limit);
     },
-    open: async ({ name, source }, limit) => {
+    open: async ({ name, source, users = EMPTY }, limit) => {
       const path = `${pathOf(name)}/open?source=${encodeURIComponent(source)}`;
-      await call({ ...IDEMPOTENT_POST, path }, limit);
+      await call({ ...IDEMPOTENT_POST, path, ...(users.length > 0 && { body: users }) }, limit);
     },
   };
   return service;

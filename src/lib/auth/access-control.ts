@@ -5,7 +5,7 @@ import { isBearerToken, TOKEN_LENGTH_MAX } from '../kernel/bearer-token.ts';
 import type { Clock } from '../kernel/clock.ts';
 import type { Logger, Observer } from '../kernel/observer.ts';
 import { AuditLog } from './audit-log.ts';
-import { type ClientSocket, denial, type Verifiers } from './caller.ts';
+import { type ClientSocket, type Denial, denial, type Proof, type Verifiers } from './caller.ts';
 import { type Claim, Credential, type CredentialHost } from './credential.ts';
 import { TOKEN_PREFIX, tokenId } from './policy.ts';
 import { PolicyIndex } from './policy-index.ts';
@@ -30,6 +30,14 @@ export interface ClientConnection {
   certificateState(authorization?: string): CertificateState;
   /** The wall time from which the certificate is outdated at the latest, if it was accepted. */
   readonly outdatedAt?: number;
+  /** For what another verifier checks. If that finds nothing, the connection's certificate counts. */
+  delegate(verified: Promise<Proof | Denial | undefined>): Delegated;
+}
+
+export interface Delegated {
+  readonly credential: Credential;
+  /** Like that of the connection, for a certificate that the other verifier has checked. */
+  certificateState(): CertificateState;
 }
 
 /**
@@ -109,6 +117,15 @@ export class AccessControl {
       ...tracked,
       certificateState: (authorization) =>
         authorization === undefined ? tracked.certificateState() : 'current',
+      delegate: (verified) => {
+        let { certificateState } = trackCertificate(UNCHECKED, clock);
+        const claim = verified.then((found) => {
+          ({ certificateState } = trackCertificate(found ?? ownClaim, clock));
+          return found ?? ownClaim;
+        });
+        const credential = new Credential(claim, host);
+        return { credential, certificateState: () => certificateState() };
+      },
       credentialOf: (authorization) => {
         if (authorization === undefined) return withoutToken;
         if (authorization.length > AUTHORIZATION_LENGTH_MAX) {
@@ -169,7 +186,10 @@ export class AccessControl {
   }
 }
 
-function trackCertificate(claim: Claim, clock: Clock): Omit<ClientConnection, 'credentialOf'> {
+function trackCertificate(
+  claim: Claim,
+  clock: Clock,
+): Pick<ClientConnection, 'certificateState' | 'outdatedAt'> {
   if (claim.type === 'denial' && claim !== MISSING) return { certificateState: () => 'rejected' };
   if (claim.type !== 'proof') return { certificateState: () => 'current' };
   const { expiresAt } = claim;

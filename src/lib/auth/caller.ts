@@ -36,13 +36,15 @@ export function denial(reason: Denial['reason'], text: string): Denial {
   return { type: 'denial', reason, text };
 }
 
-/** A certificate or a service account token whose signature has been verified. */
+/** A certificate or a token whose signature has been verified. */
 export interface Proof {
   readonly type: 'proof';
-  readonly method: 'service-account' | 'certificate';
+  readonly method: Caller['method'];
   readonly user: string;
   /** Set if the permissions do not come from the policy. */
   readonly builtIn?: 'superuser' | 'monitor';
+  /** Set if a keyspace vouches for the caller, who may then use nothing else. */
+  readonly keyspace?: string;
   readonly expiresAt: number;
   /** Whether the signer is still trusted. It is called for every operation, and must be fast. */
   isTrusted(): boolean;

@@ -41,6 +41,7 @@ const UNKNOWN_TOKEN = denial(
   'The API token is unknown or was revoked: create one with `mkv token create`',
 );
 const UNTRUSTED: Readonly<Record<Proof['method'], Denial>> = {
+  token: denial('invalid', 'The token is no longer valid: authenticate again'),
   certificate: denial(
     'invalid',
     'The authority of the client certificate is no longer trusted: connect with a new certificate',
@@ -104,6 +105,13 @@ export class Credential {
     return caller.type === 'caller' && caller.grants.permissions.length > 0;
   }
 
+  /** Undefined unless the caller may use exactly one keyspace. It has no side effects. */
+  get onlyKeyspace(): string | undefined {
+    if (this.#claim.type === 'unchecked') return undefined;
+    const caller = this.#current(this.#claim);
+    return caller.type === 'caller' ? caller.grants.onlyKeyspace : undefined;
+  }
+
   /** Whether `authorize` would succeed now. It has no side effects. */
   allows(requirement: Requirement): boolean {
     if (this.#claim.type === 'unchecked') return true;
@@ -156,9 +164,9 @@ export class Credential {
     action: string,
     { lack, flags }: { readonly lack: string; readonly flags: string },
   ): MatrixError {
-    const isBuiltIn = this.#claim.type === 'proof' && this.#claim.builtIn !== undefined;
+    const isFixed = this.#claim.type === 'proof' && isBuiltIn(this.#claim);
     const user = this.#caller?.user;
-    const text = isBuiltIn
+    const text = isFixed
       ? `Certificate ${user} ${lack}: use the credentials of a user`
       : `User ${user} ${lack}: an administrator can grant it with \`mkv user add ${user} ${flags}\``;
     return this.#deny(action, denial('permission', text));
@@ -182,7 +190,7 @@ export class Credential {
   }
 
   #lookUp(claim: Extract<Claim, { type: 'proof' | 'token' }>): Caller | Denial {
-    if (claim.type === 'proof' && claim.builtIn !== undefined) {
+    if (claim.type === 'proof' && isBuiltIn(claim)) {
       this.#caller ??= builtInCaller(claim);
       return this.#caller;
     }
@@ -225,8 +233,13 @@ export function expired({ method, expiresAt }: Pick<Caller, 'method' | 'expiresA
   return denial('expired', `The ${subject} expired at ${formatTime(expiresAt)}: ${remedy}`);
 }
 
-function builtInCaller({ user, method, expiresAt, builtIn }: Proof): Caller {
+function isBuiltIn({ builtIn, keyspace }: Proof): boolean {
+  return builtIn !== undefined || keyspace !== undefined;
+}
+
+function builtInCaller({ user, method, expiresAt, builtIn, keyspace: name }: Proof): Caller {
   const caller = { type: 'caller', user, method, expiresAt, roles: [] } as const;
+  if (name !== undefined) return { ...caller, grants: new Grants([{ type: 'keyspace', name }]) };
   if (builtIn === 'monitor') return { ...caller, grants: MONITOR };
   return { ...caller, grants: EVERYTHING, isSuperuser: true };
 }

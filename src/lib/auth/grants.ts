@@ -41,6 +41,10 @@ export class Grants {
     return this.#types.has(requirement);
   }
 
+  get onlyKeyspace(): string | undefined {
+    return this.#keyspaces.size === 1 ? this.#keyspaces.values().next().value : undefined;
+  }
+
   coversKeyspace(name: string): boolean {
     return this.#keyspaces.has(name);
   }

@@ -61,7 +61,7 @@ async function startGateway({
   requestsInFlightMax = 100,
 } = {}) {
   const admission = new Admission({ ...DEFAULT_SERVER_LIMITS, watchersMax, requestsInFlightMax });
-  const opener = new CallOpener({ access });
+  const opener = new CallOpener({ ...PORTS, access, auth: node.etcd.auth });
   const metricsText = async () => ({ contentType: 'text/plain', body: NODE_METRICS });
   const options = { ...PORTS, ...node.etcd, methods, opener, admin: node.admin, metricsText };
   const extraRoutes = [...gatewayRoutes(options), ...probeRoutes(options)];

@@ -52,7 +52,13 @@ const methods = node.etcd.methods.map(
             one.run(sent, { ...call, deadline: clock.now() + 30_000 }),
         },
 );
-const ports = { clock, observer: NOOP_OBSERVER, methods, access: openAccess() };
+const ports = {
+  clock,
+  observer: NOOP_OBSERVER,
+  methods,
+  auth: node.etcd.auth,
+  access: openAccess(),
+};
 const admission = new Admission(limits, ports);
 const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports) });
 const gateway = await startTestServer({ admission, extraRoutes });

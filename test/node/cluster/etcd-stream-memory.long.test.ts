@@ -36,7 +36,7 @@ const { cluster, create, put } = await startKeyspaces();
 await create('default');
 await put('job/1', new Uint8Array(VALUE_BYTES), { keyspace: 'default' });
 const { node, clock } = cluster.member('n4');
-const ports = { clock, observer: NOOP_OBSERVER, methods: node.etcd.methods, access: openAccess() };
+const ports = { clock, observer: NOOP_OBSERVER, ...node.etcd, access: openAccess() };
 const admission = new Admission(limits, ports);
 const { share: other } = admission.openClient(() => {}, 'default');
 
@@ -148,6 +148,7 @@ test('a stream that has waited for memory reads nothing after a revocation', asy
     signal: t.signal,
     requiresLeader: false,
     checkToken: undefined,
+    identity: undefined,
     authorize: (): void => {
       if (isRevoked) throw new MatrixError('PERMISSION_DENIED', 'Revoked');
     },

@@ -7,6 +7,7 @@ import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import type { KeyValue } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
+import { optionalIdentity } from '../../../src/node/features/etcd/auth/identities.ts';
 import type { EtcdCall } from '../../../src/node/features/etcd/etcd-call.ts';
 import { receive, receiveLarge } from '../../harness/large-responses.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
@@ -25,6 +26,10 @@ export interface Target {
   readonly origin?: string;
   readonly keyspaceHeader?: string;
   readonly authorize?: () => void;
+  /** From `Authenticate`. */
+  readonly token?: string;
+  /** Undefined for a user of the cluster. The default is that of a node without `--auth`. */
+  readonly identity?: EtcdCall['identity'];
   readonly signal?: AbortSignal;
   /** Paces the pages of a large unary response. */
   readonly ready?: () => Promise<void> | undefined;
@@ -55,6 +60,7 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
       signal: target.signal ?? abort.signal,
       requiresLeader,
       authorize: target.authorize ?? (() => {}),
+      identity: 'identity' in target ? target.identity : optionalIdentity(target.token, keyspace),
       checkToken: undefined,
     };
     return {

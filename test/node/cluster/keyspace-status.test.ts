@@ -30,8 +30,9 @@ const key = utf8('a');
 
 /** The status and the body of a probe on a port that is bound to `k`. */
 async function probe(cluster: NodeCluster, name: string, url: string): Promise<string> {
-  const { node } = cluster.member(name);
-  const opener = new CallOpener({ access: openAccess(), boundKeyspaces: new Map([[2379, 'k']]) });
+  const { node, clock } = cluster.member(name);
+  const boundKeyspaces = new Map([[2379, 'k']]);
+  const opener = new CallOpener({ ...node.etcd, clock, access: openAccess(), boundKeyspaces });
   const metricsText = async () => ({ contentType: 'text/plain', body: '' });
   const [rawPath = '', query = ''] = url.split('?');
   const routes = probeRoutes({ ...node.etcd, admin: node.admin, opener, metricsText });

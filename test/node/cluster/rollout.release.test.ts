@@ -52,6 +52,7 @@ async function underLoad(act: (cluster: NodeCluster, unready: Set<string>) => Pr
       authorize: () => {},
       keyspaceHeader: undefined,
       checkToken: undefined,
+      identity: undefined,
     });
   };
   const calls: Record<string, (key: string) => Promise<unknown>> = {

@@ -13,11 +13,13 @@ import { connect as connectTls, createSecureContext } from 'node:tls';
 import { Client, credentials, Metadata, type StatusObject, status } from '@grpc/grpc-js';
 import { runMkv } from '../../../src/cli/testing/run-mkv.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { TestAuthority, writeTlsDirectory } from '../../../src/lib/tls/testing/test-authority.ts';
 import { Lock } from '../../../src/lib/wire/gen/etcd/lock_pb.ts';
 import { Auth, Cluster, KV, Lease, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
 import type { Service } from '../../../src/lib/wire/protobuf/service.ts';
+import { AuthCopies } from '../../../src/node/features/etcd/client/auth-copies.ts';
 import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
 import { findFreePorts } from '../../harness/free-ports.ts';
@@ -289,7 +291,9 @@ test('Authenticate needs no valid credentials, and accepts only a small request'
 });
 
 test('an API token over plain text is rejected, even without --auth', () => {
-  const opener = new CallOpener({ access: openAccess() });
+  const clock = new SystemClock();
+  const auth = new AuthCopies({ clock, local: () => undefined, fetch: () => assert.fail() });
+  const opener = new CallOpener({ clock, auth, access: openAccess() });
   const open = (headers: HeaderInit) =>
     opener.open({ socket: {}, headers, credential: opener.credentialOf({}, headers) });
   assert.throws(() => open(bob).authorize(), { code: 'UNAUTHENTICATED' });

@@ -6,6 +6,7 @@ import { type Clock, sleep } from '../../../src/lib/kernel/clock.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { between } from '../../../src/lib/kernel/random.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
+import { optionalIdentity } from '../../../src/node/features/etcd/auth/identities.ts';
 import type { EtcdCall } from '../../../src/node/features/etcd/etcd-call.ts';
 import {
   EtcdError,
@@ -202,7 +203,8 @@ function callNode<Result>(
 }
 
 function callOf({ keyspace }: EtcdClient, signal: AbortSignal): EtcdCall {
-  const access = { authorize: () => {}, checkToken: undefined };
+  const identity = optionalIdentity(undefined, keyspace);
+  const access = { authorize: () => {}, checkToken: undefined, identity };
   return { ...access, keyspace, signal, origin: 'http://node', requiresLeader: false };
 }
 

@@ -148,6 +148,15 @@ export const KEYSPACE = {
   maxTxnOps: optional(numberIn),
   /** Earlier releases omit it. */
   readOnly: optional(booleanIn),
+  /** Set once it has had users, roles or client authorities. The last are fingerprints. */
+  auth: optional(
+    objectOf({
+      enabled: booleanIn,
+      users: numberIn,
+      roles: numberIn,
+      clientAuthorities: stringsIn,
+    }),
+  ),
   /** What an unfinished replacement has loaded so far. */
   replacement: optional(objectOf({ source: stringIn, keys: numberIn, leases: numberIn })),
   /** Set only if a key is too large to be written again: the size of the largest such put. */

@@ -17,6 +17,13 @@ export interface KeyspaceChanges extends Partial<KeyspaceSettings> {
    * it ends, all leases start their TTLs again. It is no setting: backups and copies omit it.
    */
   readonly readOnly?: boolean;
+  /** Like etcd's `AuthEnable` and `AuthDisable`. It adds a missing `root`, without a password. */
+  readonly authEnabled?: boolean;
+  /**
+   * The authorities, in PEM, whose client certificates this keyspace accepts with `--auth`. Empty
+   * removes them. Backups and copies omit them.
+   */
+  readonly clientAuthorities?: string;
 }
 
 export const DEFAULT_KEYSPACE_SETTINGS: KeyspaceSettings = {
@@ -152,6 +159,8 @@ export interface KeyspaceService {
   ): Promise<KeyspacePage>;
   /** The current leases. Call it after the first page, so that it lacks only ended ones. */
   leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]>;
+  /** The users and roles with their password hashes, as an encoded `KeyspaceAuth`. Empty if none. */
+  users(name: string, limit: ReadLimit): Promise<Uint8Array>;
   /**
    * Idempotent. A key whose lease was not loaded before or with it is skipped, because that lease
    * has ended. An import is exempt from the quota. A replacement fails with PRECONDITION_FAILED
@@ -183,9 +192,12 @@ export interface KeyspaceService {
    * For a replacement, it switches atomically, or fails with PRECONDITION_FAILED if that does not
    * fit. The keyspace then has the new source, and a revision above those of both contents. All
    * earlier revisions are compacted, which ends every watch and paged read.
+   *
+   * `users` is a result of that call. They apply from the same moment on, unless the keyspace has
+   * users or roles already.
    */
   open(
-    request: { readonly name: string; readonly source: string },
+    request: { readonly name: string; readonly source: string; readonly users?: Uint8Array },
     limit: WaitLimit,
   ): Promise<void>;
 }

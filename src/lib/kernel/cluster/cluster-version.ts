@@ -67,8 +67,11 @@ export const AMENDMENT_VERSION = 16;
 /** Prophet creates and drops the shards of keyspaces, which hold only their own keys. */
 export const CATALOG_VERSION = 16;
 
+/** A keyspace has users, roles and client authorities of its own. */
+export const KEYSPACE_AUTH_VERSION = 17;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 16;
+export const SUPPORTED_CLUSTER_VERSION = 17;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

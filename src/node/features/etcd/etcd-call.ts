@@ -3,6 +3,7 @@
 import type { ReadBudget } from '../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import type { Method } from '../../../lib/wire/protobuf/service.ts';
+import type { Identity } from './client/auth-copies.ts';
 import type { KeyspaceContext } from './client/keyspace-router.ts';
 import { etcdError } from './etcd-error.ts';
 import type { PagedList } from './large-response.ts';
@@ -20,6 +21,8 @@ export interface EtcdCall {
   readonly requiresLeader: boolean;
   /** Throws a MatrixError unless the caller may use the keyspace now. Streams call it often. */
   authorize(): void;
+  /** The keyspace's own permissions apply to it. Undefined for a user of the cluster. */
+  readonly identity: Identity | undefined;
   /** Rejects with a MatrixError unless the token is valid. Undefined without `--auth`. */
   readonly checkToken: ((token: string) => Promise<void>) | undefined;
   /** Throws an EtcdError if this is an API token and the connection is not encrypted. */
@@ -83,8 +86,8 @@ const STEP_MS = 10_000;
 const MEMORY_WAIT_MS = 3_600_000;
 
 /** The context for one request that a stream sends to the leader, with its own deadline. */
-export function stepOf({ keyspace, signal }: EtcdCall, clock: Clock): KeyspaceContext {
-  return { keyspace, signal, deadline: clock.now() + STEP_MS };
+export function stepOf({ keyspace, identity, signal }: EtcdCall, clock: Clock): KeyspaceContext {
+  return { keyspace, identity, signal, deadline: clock.now() + STEP_MS };
 }
 
 export interface Stream {

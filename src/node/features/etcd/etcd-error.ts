@@ -42,6 +42,27 @@ const FAILURES = {
   authNotEnabled: [CODE.failedPrecondition, 'etcdserver: authentication is not enabled'],
   invalidToken: [CODE.unauthenticated, 'etcdserver: invalid auth token'],
   permissionDenied: [CODE.permissionDenied, 'etcdserver: permission denied'],
+  userEmpty: [CODE.invalidArgument, 'etcdserver: user name is empty'],
+  userExists: [CODE.failedPrecondition, 'etcdserver: user name already exists'],
+  userNotFound: [CODE.failedPrecondition, 'etcdserver: user name not found'],
+  roleEmpty: [CODE.invalidArgument, 'etcdserver: role name is empty'],
+  roleExists: [CODE.failedPrecondition, 'etcdserver: role name already exists'],
+  roleNotFound: [CODE.failedPrecondition, 'etcdserver: role name not found'],
+  roleNotGranted: [CODE.failedPrecondition, 'etcdserver: role is not granted to the user'],
+  permissionNotGiven: [CODE.invalidArgument, 'etcdserver: permission not given'],
+  permissionNotGranted: [
+    CODE.failedPrecondition,
+    'etcdserver: permission is not granted to the role',
+  ],
+  rootUserMissing: [CODE.failedPrecondition, 'etcdserver: root user does not exist'],
+  rootRoleMissing: [CODE.failedPrecondition, 'etcdserver: root user does not have root role'],
+  invalidAuthManagement: [CODE.invalidArgument, 'etcdserver: invalid auth management'],
+  noPasswordUser: [
+    CODE.unknown,
+    'auth: authentication failed, password was given for no password user',
+  ],
+  // The routing node retries the call, so no client gets it.
+  authOutdated: [CODE.invalidArgument, 'etcdserver: revision of auth store is old'],
   noLeader: [CODE.unavailable, 'etcdserver: no leader'],
   timeout: [CODE.unavailable, 'etcdserver: request timed out'],
   stopped: [CODE.unavailable, 'etcdserver: server stopped'],
@@ -54,6 +75,10 @@ const FAILURES = {
   tooManyKeys: [
     CODE.resourceExhausted,
     'A request can compare, copy or sort by value at most 100,000 keys or KiB: use smaller ranges',
+  ],
+  authTooLarge: [
+    CODE.resourceExhausted,
+    'The users and roles of keyspace {name} would exceed 1 MiB: delete some, or use more keyspaces',
   ],
   leaseFull: [CODE.resourceExhausted, 'A lease can have at most 100,000 keys: use more leases'],
   responseTooLarge: [

@@ -20,6 +20,11 @@ export const VISITED_KEYS_MAX = 100_000;
 export const LEASES_MAX = 200_000;
 export const LEASE_ID_BYTES = 8;
 
+/** For the name of a user or a role. A token holds the first. */
+export const AUTH_NAME_BYTES_MAX = KIB;
+/** The memory of decoded users and roles, for each of their encoded bytes. */
+export const AUTH_MEMORY_PER_BYTE = 10;
+
 /** The highest revision, version or time that input may set. Counting on from it stays exact. */
 export const START_MAX = 2 ** 52;
 

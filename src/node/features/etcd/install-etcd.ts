@@ -18,6 +18,7 @@ import { etcdMethods } from './api/methods.ts';
 import { requiringLeader } from './api/require-leader.ts';
 import { CatalogLink } from './catalog/catalog-link.ts';
 import { VacantShards } from './catalog/vacant-shards.ts';
+import type { AuthCopies } from './client/auth-copies.ts';
 import { EtcdPorts, type EtcdPortsOptions } from './client/etcd-ports.ts';
 import { KeyReads } from './client/key-reads.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
@@ -32,6 +33,7 @@ import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
 import { reachedLimits } from './leader/reached-limits.ts';
 import { SpaceReview } from './leader/space-review.ts';
+import type { AuthState } from './state/auth/auth-state.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
 import { ThreadShare } from './thread-share.ts';
 import { countRequests } from './usage/count-requests.ts';
@@ -58,6 +60,7 @@ export interface InstalledEtcd {
   readonly keyspaces: KeyspaceService;
   readonly changes: ChangeService;
   readonly leaders: LeaderMonitor;
+  readonly auth: AuthCopies;
   readonly ports: EtcdPorts;
   readonly catalog: Pick<CatalogLink, 'createReplica' | 'leaseLeftMs'>;
   skipLostRevisions(limit: WaitLimit): Promise<void>;
@@ -86,7 +89,9 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
 
   // The member id is the store id. A node without a store still needs one that is not 0.
   const memberId = (): bigint => BigInt(store.storeId) || 1n << 62n;
-  const router = new KeyspaceRouter({ ...options, memberId, usage, addresses });
+  const localAuth = (name: string): AuthState | undefined =>
+    leaders.openReplica(name)?.machine.auth;
+  const router = new KeyspaceRouter({ ...options, memberId, usage, addresses, localAuth });
   const leaders = new LeaderMonitor({ clock, router, store, kind, memberId, addresses, catalog });
   const ports = new EtcdPorts(options);
   const shards = new KeyspaceShards({ ...options, router, catalog });
@@ -112,6 +117,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     keyspaces,
     changes: new KeyspaceChanges(router, options),
     leaders,
+    auth: router.auth,
     ports,
     catalog,
     skipLostRevisions: (limit) => keyspaces.skipLostRevisions(limit),

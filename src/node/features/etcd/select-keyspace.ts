@@ -21,16 +21,19 @@ export interface Selectors {
   readonly strict: string | undefined;
   /** The `Host` or `:authority` of the request. */
   readonly host: string | undefined;
+  /** The only keyspace that the credentials reach. */
+  readonly ofCredentials?: () => string | undefined;
 }
 
 /** The first selector that is present decides. Throws INVALID_ARGUMENT. */
-export function selectKeyspace({ bound, header, strict, host }: Selectors): string {
+export function selectKeyspace(selectors: Selectors): string {
+  const { bound, header, strict, host, ofCredentials } = selectors;
   if (bound !== undefined) {
     if (strict !== 'true' || header === bound) return bound;
     throw invalid('This port is bound to another keyspace: use the client port of the node');
   }
   if (header !== undefined) return checkKeyspaceName(header);
-  return keyspaceOfHost(host) ?? DEFAULT_KEYSPACE;
+  return keyspaceOfHost(host) ?? ofCredentials?.() ?? DEFAULT_KEYSPACE;
 }
 
 /** Whether `selectKeyspace` would return this keyspace. */

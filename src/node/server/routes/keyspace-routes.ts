@@ -15,12 +15,17 @@ import type {
   KeyspaceSettings,
   ReadLimit,
 } from '../../../lib/api/keyspace/keyspace-service.ts';
+import {
+  CLIENT_AUTHORITIES_BYTES_MAX,
+  USERS_BYTES_MAX,
+} from '../../../lib/api/keyspace/keyspace-users.ts';
 import { authorizeKeyspace } from '../../../lib/auth/keyspace-access.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../lib/kernel/json-reader.ts';
+import { authoritiesIn } from '../../../lib/tls/chain.ts';
 import { checkBound } from '../limits.ts';
 import { allowFields, parseJsonObject, stringField } from './input/json-body.ts';
 import {
@@ -36,6 +41,7 @@ import {
 } from './route.ts';
 
 const SETTINGS = ['quotaBytes', 'retentionMs', 'maxRequestBytes', 'maxTxnOps'];
+const MODES = ['readOnly', 'authEnabled'];
 const JSON_BYTES_MAX = 4096;
 
 export function keyspaceRoutes(keyspaces: KeyspaceService): Route[] {
@@ -66,8 +72,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces',
       permission: 'admin',
-      summary:
-        'Creates a keyspace: {"name", "from"?, "replace"?}, and any settings of /configure but "readOnly"',
+      summary: 'Creates a keyspace: {"name", "from"?, "replace"?}, and the limits of /configure',
       bodyBytesMax: JSON_BYTES_MAX,
       handle: async ({ body, context, audit }) => {
         const json = parseJsonObject(body);
@@ -98,14 +103,26 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       path: '/v1/keyspaces/{name}/configure',
       permission: 'admin',
       summary:
-        'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?, "maxRequestBytes"?, "maxTxnOps"?, "readOnly"?}',
-      bodyBytesMax: JSON_BYTES_MAX,
+        'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?, "maxRequestBytes"?, "maxTxnOps"?, "readOnly"?, "authEnabled"?, "clientAuthorities"?}',
+      bodyBytesMax: JSON_BYTES_MAX + 2 * CLIENT_AUTHORITIES_BYTES_MAX,
       handle: async (request) => {
         const json = parseJsonObject(request.body);
-        allowFields(json, [...SETTINGS, 'readOnly']);
-        const readOnly = 'readOnly' in json && { readOnly: booleanField(json, 'readOnly') };
-        const settings = { ...readSettings(json), ...readOnly };
-        request.audit(settings);
+        allowFields(json, [...SETTINGS, ...MODES, 'clientAuthorities']);
+        const modes = MODES.filter((one) => one in json).map((one) => [
+          one,
+          booleanField(json, one),
+        ]);
+        const pem =
+          'clientAuthorities' in json ? stringField(json, 'clientAuthorities') : undefined;
+        const plain = { ...readSettings(json), ...Object.fromEntries(modes) };
+        // The text may hold a private key too.
+        const audited =
+          pem !== undefined &&
+          authoritiesIn(pem)
+            .map((one) => one.fingerprint)
+            .join();
+        request.audit({ ...plain, ...(audited !== false && { clientAuthorities: audited }) });
+        const settings = { ...plain, ...(pem !== undefined && { clientAuthorities: pem }) };
         const name = nameOf(request);
         return jsonResponse(await keyspaces.configure({ name, ...settings }, request.context));
       },
@@ -164,6 +181,17 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       },
     },
     {
+      ...GET,
+      path: '/v1/keyspaces/{name}/users',
+      permission: 'authenticated',
+      summary: 'Reads the users and roles of a keyspace, with their password hashes, in binary',
+      isRaw: true,
+      handle: (request) => {
+        const limit = authorizeRead(request, 'admin');
+        return binaryResponse(request, () => keyspaces.users(nameOf(request), limit));
+      },
+    },
+    {
       ...POST,
       path: '/v1/keyspaces/{name}/load',
       permission: 'admin',
@@ -191,10 +219,12 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       ...POST,
       path: '/v1/keyspaces/{name}/open',
       permission: 'admin',
-      summary: 'Opens a loaded keyspace to clients, or switches to its replacement: ?source=',
+      summary:
+        'Opens a loaded keyspace to clients, or switches to its replacement, with any users in the body: ?source=',
       query: ['source'],
+      bodyBytesMax: USERS_BYTES_MAX,
       handle: async (request) => {
-        await keyspaces.open(loadOf(request), request.context);
+        await keyspaces.open({ ...loadOf(request), users: request.body }, request.context);
         return emptyResponse(204);
       },
     },

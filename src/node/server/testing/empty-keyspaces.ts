@@ -19,6 +19,7 @@ export const EMPTY_KEYSPACES: KeyspaceService = {
   giveUp: accept,
   read: async () => ({ revision: 1, keys: [], isLast: true }),
   leases: async () => [],
+  users: async () => new Uint8Array(),
   load: accept,
   amend: accept,
   readLoaded: async () => ({ revision: 1, keys: [], isLast: true }),

@@ -6,6 +6,17 @@ import type { MessageReader } from '../../protobuf/message-reader.ts';
 import type { MessageWriter } from '../../protobuf/message-writer.ts';
 import type { ProtoFile, Service } from '../../protobuf/service.ts';
 import {
+  AUTH_PROTO,
+  type Permission,
+  type PermissionInit,
+  type UserAddOptions,
+  type UserAddOptionsInit,
+  readPermission,
+  readUserAddOptions,
+  writePermission,
+  writeUserAddOptions,
+} from './auth_pb.ts';
+import {
   type Event,
   type EventInit,
   type KeyValue,
@@ -2328,11 +2339,13 @@ export function readAuthStatusRequest(
 export interface AuthStatusResponse {
   header: ResponseHeader | undefined;
   enabled: boolean;
+  authRevision: number;
 }
 
 export interface AuthStatusResponseInit {
   readonly header?: ResponseHeaderInit | undefined;
   readonly enabled?: boolean | undefined;
+  readonly authRevision?: number | undefined;
 }
 
 export const AuthStatusResponse: MessageCodec<AuthStatusResponseInit, AuthStatusResponse> =
@@ -2345,6 +2358,7 @@ export function writeAuthStatusResponse(
   writer: MessageWriter,
   message: AuthStatusResponseInit,
 ): void {
+  writer.uint64(3, message.authRevision);
   writer.bool(2, message.enabled);
   writer.message(1, message.header, writeResponseHeader);
 }
@@ -2352,7 +2366,7 @@ export function writeAuthStatusResponse(
 export function readAuthStatusResponse(
   reader: MessageReader,
   end: number,
-  message: AuthStatusResponse = { header: undefined, enabled: false },
+  message: AuthStatusResponse = { header: undefined, enabled: false, authRevision: 0 },
 ): AuthStatusResponse {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -2361,6 +2375,9 @@ export function readAuthStatusResponse(
         break;
       case 2:
         message.enabled = reader.bool();
+        break;
+      case 3:
+        message.authRevision = reader.uint64();
         break;
       default:
         reader.skip();
@@ -2457,10 +2474,1197 @@ export function readAuthenticateResponse(
   return message;
 }
 
+export interface AuthEnableRequest {}
+
+export interface AuthEnableRequestInit {}
+
+export const AuthEnableRequest: MessageCodec<AuthEnableRequestInit, AuthEnableRequest> =
+  messageCodec('etcdserverpb.AuthEnableRequest', {
+    write: writeAuthEnableRequest,
+    read: readAuthEnableRequest,
+  });
+
+export function writeAuthEnableRequest(): void {}
+
+export function readAuthEnableRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthEnableRequest = {},
+): AuthEnableRequest {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface AuthEnableResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthEnableResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthEnableResponse: MessageCodec<AuthEnableResponseInit, AuthEnableResponse> =
+  messageCodec('etcdserverpb.AuthEnableResponse', {
+    write: writeAuthEnableResponse,
+    read: readAuthEnableResponse,
+  });
+
+export function writeAuthEnableResponse(
+  writer: MessageWriter,
+  message: AuthEnableResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthEnableResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthEnableResponse = { header: undefined },
+): AuthEnableResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthDisableRequest {}
+
+export interface AuthDisableRequestInit {}
+
+export const AuthDisableRequest: MessageCodec<AuthDisableRequestInit, AuthDisableRequest> =
+  messageCodec('etcdserverpb.AuthDisableRequest', {
+    write: writeAuthDisableRequest,
+    read: readAuthDisableRequest,
+  });
+
+export function writeAuthDisableRequest(): void {}
+
+export function readAuthDisableRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthDisableRequest = {},
+): AuthDisableRequest {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface AuthDisableResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthDisableResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthDisableResponse: MessageCodec<AuthDisableResponseInit, AuthDisableResponse> =
+  messageCodec('etcdserverpb.AuthDisableResponse', {
+    write: writeAuthDisableResponse,
+    read: readAuthDisableResponse,
+  });
+
+export function writeAuthDisableResponse(
+  writer: MessageWriter,
+  message: AuthDisableResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthDisableResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthDisableResponse = { header: undefined },
+): AuthDisableResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserAddRequest {
+  name: string;
+  password: string;
+  options: UserAddOptions | undefined;
+}
+
+export interface AuthUserAddRequestInit {
+  readonly name?: string | undefined;
+  readonly password?: string | undefined;
+  readonly options?: UserAddOptionsInit | undefined;
+}
+
+export const AuthUserAddRequest: MessageCodec<AuthUserAddRequestInit, AuthUserAddRequest> =
+  messageCodec('etcdserverpb.AuthUserAddRequest', {
+    write: writeAuthUserAddRequest,
+    read: readAuthUserAddRequest,
+  });
+
+export function writeAuthUserAddRequest(
+  writer: MessageWriter,
+  message: AuthUserAddRequestInit,
+): void {
+  writer.message(3, message.options, writeUserAddOptions);
+  writer.string(2, message.password);
+  writer.string(1, message.name);
+}
+
+export function readAuthUserAddRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserAddRequest = { name: '', password: '', options: undefined },
+): AuthUserAddRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.password = reader.string();
+        break;
+      case 3:
+        message.options = readUserAddOptions(reader, reader.end(), message.options);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserAddResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthUserAddResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthUserAddResponse: MessageCodec<AuthUserAddResponseInit, AuthUserAddResponse> =
+  messageCodec('etcdserverpb.AuthUserAddResponse', {
+    write: writeAuthUserAddResponse,
+    read: readAuthUserAddResponse,
+  });
+
+export function writeAuthUserAddResponse(
+  writer: MessageWriter,
+  message: AuthUserAddResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthUserAddResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserAddResponse = { header: undefined },
+): AuthUserAddResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserGetRequest {
+  name: string;
+}
+
+export interface AuthUserGetRequestInit {
+  readonly name?: string | undefined;
+}
+
+export const AuthUserGetRequest: MessageCodec<AuthUserGetRequestInit, AuthUserGetRequest> =
+  messageCodec('etcdserverpb.AuthUserGetRequest', {
+    write: writeAuthUserGetRequest,
+    read: readAuthUserGetRequest,
+  });
+
+export function writeAuthUserGetRequest(
+  writer: MessageWriter,
+  message: AuthUserGetRequestInit,
+): void {
+  writer.string(1, message.name);
+}
+
+export function readAuthUserGetRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserGetRequest = { name: '' },
+): AuthUserGetRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserGetResponse {
+  header: ResponseHeader | undefined;
+  roles: string[];
+}
+
+export interface AuthUserGetResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+  readonly roles?: readonly string[] | undefined;
+}
+
+export const AuthUserGetResponse: MessageCodec<AuthUserGetResponseInit, AuthUserGetResponse> =
+  messageCodec('etcdserverpb.AuthUserGetResponse', {
+    write: writeAuthUserGetResponse,
+    read: readAuthUserGetResponse,
+  });
+
+export function writeAuthUserGetResponse(
+  writer: MessageWriter,
+  message: AuthUserGetResponseInit,
+): void {
+  writer.stringList(2, message.roles);
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthUserGetResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserGetResponse = { header: undefined, roles: [] },
+): AuthUserGetResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      case 2:
+        reader.stringList(message.roles);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserListRequest {}
+
+export interface AuthUserListRequestInit {}
+
+export const AuthUserListRequest: MessageCodec<AuthUserListRequestInit, AuthUserListRequest> =
+  messageCodec('etcdserverpb.AuthUserListRequest', {
+    write: writeAuthUserListRequest,
+    read: readAuthUserListRequest,
+  });
+
+export function writeAuthUserListRequest(): void {}
+
+export function readAuthUserListRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserListRequest = {},
+): AuthUserListRequest {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface AuthUserListResponse {
+  header: ResponseHeader | undefined;
+  users: string[];
+}
+
+export interface AuthUserListResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+  readonly users?: readonly string[] | undefined;
+}
+
+export const AuthUserListResponse: MessageCodec<AuthUserListResponseInit, AuthUserListResponse> =
+  messageCodec('etcdserverpb.AuthUserListResponse', {
+    write: writeAuthUserListResponse,
+    read: readAuthUserListResponse,
+  });
+
+export function writeAuthUserListResponse(
+  writer: MessageWriter,
+  message: AuthUserListResponseInit,
+): void {
+  writer.stringList(2, message.users);
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthUserListResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserListResponse = { header: undefined, users: [] },
+): AuthUserListResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      case 2:
+        reader.stringList(message.users);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserDeleteRequest {
+  name: string;
+}
+
+export interface AuthUserDeleteRequestInit {
+  readonly name?: string | undefined;
+}
+
+export const AuthUserDeleteRequest: MessageCodec<AuthUserDeleteRequestInit, AuthUserDeleteRequest> =
+  messageCodec('etcdserverpb.AuthUserDeleteRequest', {
+    write: writeAuthUserDeleteRequest,
+    read: readAuthUserDeleteRequest,
+  });
+
+export function writeAuthUserDeleteRequest(
+  writer: MessageWriter,
+  message: AuthUserDeleteRequestInit,
+): void {
+  writer.string(1, message.name);
+}
+
+export function readAuthUserDeleteRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserDeleteRequest = { name: '' },
+): AuthUserDeleteRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserDeleteResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthUserDeleteResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthUserDeleteResponse: MessageCodec<
+  AuthUserDeleteResponseInit,
+  AuthUserDeleteResponse
+> = messageCodec('etcdserverpb.AuthUserDeleteResponse', {
+  write: writeAuthUserDeleteResponse,
+  read: readAuthUserDeleteResponse,
+});
+
+export function writeAuthUserDeleteResponse(
+  writer: MessageWriter,
+  message: AuthUserDeleteResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthUserDeleteResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserDeleteResponse = { header: undefined },
+): AuthUserDeleteResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserChangePasswordRequest {
+  name: string;
+  password: string;
+  /** In base64. It applies if `password` is empty. */
+  hashedPassword: string;
+}
+
+export interface AuthUserChangePasswordRequestInit {
+  readonly name?: string | undefined;
+  readonly password?: string | undefined;
+  readonly hashedPassword?: string | undefined;
+}
+
+export const AuthUserChangePasswordRequest: MessageCodec<
+  AuthUserChangePasswordRequestInit,
+  AuthUserChangePasswordRequest
+> = messageCodec('etcdserverpb.AuthUserChangePasswordRequest', {
+  write: writeAuthUserChangePasswordRequest,
+  read: readAuthUserChangePasswordRequest,
+});
+
+export function writeAuthUserChangePasswordRequest(
+  writer: MessageWriter,
+  message: AuthUserChangePasswordRequestInit,
+): void {
+  writer.string(3, message.hashedPassword);
+  writer.string(2, message.password);
+  writer.string(1, message.name);
+}
+
+export function readAuthUserChangePasswordRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserChangePasswordRequest = { name: '', password: '', hashedPassword: '' },
+): AuthUserChangePasswordRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.password = reader.string();
+        break;
+      case 3:
+        message.hashedPassword = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserChangePasswordResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthUserChangePasswordResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthUserChangePasswordResponse: MessageCodec<
+  AuthUserChangePasswordResponseInit,
+  AuthUserChangePasswordResponse
+> = messageCodec('etcdserverpb.AuthUserChangePasswordResponse', {
+  write: writeAuthUserChangePasswordResponse,
+  read: readAuthUserChangePasswordResponse,
+});
+
+export function writeAuthUserChangePasswordResponse(
+  writer: MessageWriter,
+  message: AuthUserChangePasswordResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthUserChangePasswordResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserChangePasswordResponse = { header: undefined },
+): AuthUserChangePasswordResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserGrantRoleRequest {
+  user: string;
+  role: string;
+}
+
+export interface AuthUserGrantRoleRequestInit {
+  readonly user?: string | undefined;
+  readonly role?: string | undefined;
+}
+
+export const AuthUserGrantRoleRequest: MessageCodec<
+  AuthUserGrantRoleRequestInit,
+  AuthUserGrantRoleRequest
+> = messageCodec('etcdserverpb.AuthUserGrantRoleRequest', {
+  write: writeAuthUserGrantRoleRequest,
+  read: readAuthUserGrantRoleRequest,
+});
+
+export function writeAuthUserGrantRoleRequest(
+  writer: MessageWriter,
+  message: AuthUserGrantRoleRequestInit,
+): void {
+  writer.string(2, message.role);
+  writer.string(1, message.user);
+}
+
+export function readAuthUserGrantRoleRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserGrantRoleRequest = { user: '', role: '' },
+): AuthUserGrantRoleRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.user = reader.string();
+        break;
+      case 2:
+        message.role = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserGrantRoleResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthUserGrantRoleResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthUserGrantRoleResponse: MessageCodec<
+  AuthUserGrantRoleResponseInit,
+  AuthUserGrantRoleResponse
+> = messageCodec('etcdserverpb.AuthUserGrantRoleResponse', {
+  write: writeAuthUserGrantRoleResponse,
+  read: readAuthUserGrantRoleResponse,
+});
+
+export function writeAuthUserGrantRoleResponse(
+  writer: MessageWriter,
+  message: AuthUserGrantRoleResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthUserGrantRoleResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserGrantRoleResponse = { header: undefined },
+): AuthUserGrantRoleResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserRevokeRoleRequest {
+  name: string;
+  role: string;
+}
+
+export interface AuthUserRevokeRoleRequestInit {
+  readonly name?: string | undefined;
+  readonly role?: string | undefined;
+}
+
+export const AuthUserRevokeRoleRequest: MessageCodec<
+  AuthUserRevokeRoleRequestInit,
+  AuthUserRevokeRoleRequest
+> = messageCodec('etcdserverpb.AuthUserRevokeRoleRequest', {
+  write: writeAuthUserRevokeRoleRequest,
+  read: readAuthUserRevokeRoleRequest,
+});
+
+export function writeAuthUserRevokeRoleRequest(
+  writer: MessageWriter,
+  message: AuthUserRevokeRoleRequestInit,
+): void {
+  writer.string(2, message.role);
+  writer.string(1, message.name);
+}
+
+export function readAuthUserRevokeRoleRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserRevokeRoleRequest = { name: '', role: '' },
+): AuthUserRevokeRoleRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.role = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthUserRevokeRoleResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthUserRevokeRoleResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthUserRevokeRoleResponse: MessageCodec<
+  AuthUserRevokeRoleResponseInit,
+  AuthUserRevokeRoleResponse
+> = messageCodec('etcdserverpb.AuthUserRevokeRoleResponse', {
+  write: writeAuthUserRevokeRoleResponse,
+  read: readAuthUserRevokeRoleResponse,
+});
+
+export function writeAuthUserRevokeRoleResponse(
+  writer: MessageWriter,
+  message: AuthUserRevokeRoleResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthUserRevokeRoleResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthUserRevokeRoleResponse = { header: undefined },
+): AuthUserRevokeRoleResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleAddRequest {
+  name: string;
+}
+
+export interface AuthRoleAddRequestInit {
+  readonly name?: string | undefined;
+}
+
+export const AuthRoleAddRequest: MessageCodec<AuthRoleAddRequestInit, AuthRoleAddRequest> =
+  messageCodec('etcdserverpb.AuthRoleAddRequest', {
+    write: writeAuthRoleAddRequest,
+    read: readAuthRoleAddRequest,
+  });
+
+export function writeAuthRoleAddRequest(
+  writer: MessageWriter,
+  message: AuthRoleAddRequestInit,
+): void {
+  writer.string(1, message.name);
+}
+
+export function readAuthRoleAddRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleAddRequest = { name: '' },
+): AuthRoleAddRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleAddResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthRoleAddResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthRoleAddResponse: MessageCodec<AuthRoleAddResponseInit, AuthRoleAddResponse> =
+  messageCodec('etcdserverpb.AuthRoleAddResponse', {
+    write: writeAuthRoleAddResponse,
+    read: readAuthRoleAddResponse,
+  });
+
+export function writeAuthRoleAddResponse(
+  writer: MessageWriter,
+  message: AuthRoleAddResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthRoleAddResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleAddResponse = { header: undefined },
+): AuthRoleAddResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleGetRequest {
+  role: string;
+}
+
+export interface AuthRoleGetRequestInit {
+  readonly role?: string | undefined;
+}
+
+export const AuthRoleGetRequest: MessageCodec<AuthRoleGetRequestInit, AuthRoleGetRequest> =
+  messageCodec('etcdserverpb.AuthRoleGetRequest', {
+    write: writeAuthRoleGetRequest,
+    read: readAuthRoleGetRequest,
+  });
+
+export function writeAuthRoleGetRequest(
+  writer: MessageWriter,
+  message: AuthRoleGetRequestInit,
+): void {
+  writer.string(1, message.role);
+}
+
+export function readAuthRoleGetRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleGetRequest = { role: '' },
+): AuthRoleGetRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.role = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleGetResponse {
+  header: ResponseHeader | undefined;
+  perm: Permission[];
+}
+
+export interface AuthRoleGetResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+  readonly perm?: readonly PermissionInit[] | undefined;
+}
+
+export const AuthRoleGetResponse: MessageCodec<AuthRoleGetResponseInit, AuthRoleGetResponse> =
+  messageCodec('etcdserverpb.AuthRoleGetResponse', {
+    write: writeAuthRoleGetResponse,
+    read: readAuthRoleGetResponse,
+  });
+
+export function writeAuthRoleGetResponse(
+  writer: MessageWriter,
+  message: AuthRoleGetResponseInit,
+): void {
+  writer.messages(2, message.perm, writePermission);
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthRoleGetResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleGetResponse = { header: undefined, perm: [] },
+): AuthRoleGetResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      case 2:
+        message.perm.push(readPermission(reader, reader.end()));
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleListRequest {}
+
+export interface AuthRoleListRequestInit {}
+
+export const AuthRoleListRequest: MessageCodec<AuthRoleListRequestInit, AuthRoleListRequest> =
+  messageCodec('etcdserverpb.AuthRoleListRequest', {
+    write: writeAuthRoleListRequest,
+    read: readAuthRoleListRequest,
+  });
+
+export function writeAuthRoleListRequest(): void {}
+
+export function readAuthRoleListRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleListRequest = {},
+): AuthRoleListRequest {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface AuthRoleListResponse {
+  header: ResponseHeader | undefined;
+  roles: string[];
+}
+
+export interface AuthRoleListResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+  readonly roles?: readonly string[] | undefined;
+}
+
+export const AuthRoleListResponse: MessageCodec<AuthRoleListResponseInit, AuthRoleListResponse> =
+  messageCodec('etcdserverpb.AuthRoleListResponse', {
+    write: writeAuthRoleListResponse,
+    read: readAuthRoleListResponse,
+  });
+
+export function writeAuthRoleListResponse(
+  writer: MessageWriter,
+  message: AuthRoleListResponseInit,
+): void {
+  writer.stringList(2, message.roles);
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthRoleListResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleListResponse = { header: undefined, roles: [] },
+): AuthRoleListResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      case 2:
+        reader.stringList(message.roles);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleDeleteRequest {
+  role: string;
+}
+
+export interface AuthRoleDeleteRequestInit {
+  readonly role?: string | undefined;
+}
+
+export const AuthRoleDeleteRequest: MessageCodec<AuthRoleDeleteRequestInit, AuthRoleDeleteRequest> =
+  messageCodec('etcdserverpb.AuthRoleDeleteRequest', {
+    write: writeAuthRoleDeleteRequest,
+    read: readAuthRoleDeleteRequest,
+  });
+
+export function writeAuthRoleDeleteRequest(
+  writer: MessageWriter,
+  message: AuthRoleDeleteRequestInit,
+): void {
+  writer.string(1, message.role);
+}
+
+export function readAuthRoleDeleteRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleDeleteRequest = { role: '' },
+): AuthRoleDeleteRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.role = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleDeleteResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthRoleDeleteResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthRoleDeleteResponse: MessageCodec<
+  AuthRoleDeleteResponseInit,
+  AuthRoleDeleteResponse
+> = messageCodec('etcdserverpb.AuthRoleDeleteResponse', {
+  write: writeAuthRoleDeleteResponse,
+  read: readAuthRoleDeleteResponse,
+});
+
+export function writeAuthRoleDeleteResponse(
+  writer: MessageWriter,
+  message: AuthRoleDeleteResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthRoleDeleteResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleDeleteResponse = { header: undefined },
+): AuthRoleDeleteResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleGrantPermissionRequest {
+  name: string;
+  perm: Permission | undefined;
+}
+
+export interface AuthRoleGrantPermissionRequestInit {
+  readonly name?: string | undefined;
+  readonly perm?: PermissionInit | undefined;
+}
+
+export const AuthRoleGrantPermissionRequest: MessageCodec<
+  AuthRoleGrantPermissionRequestInit,
+  AuthRoleGrantPermissionRequest
+> = messageCodec('etcdserverpb.AuthRoleGrantPermissionRequest', {
+  write: writeAuthRoleGrantPermissionRequest,
+  read: readAuthRoleGrantPermissionRequest,
+});
+
+export function writeAuthRoleGrantPermissionRequest(
+  writer: MessageWriter,
+  message: AuthRoleGrantPermissionRequestInit,
+): void {
+  writer.message(2, message.perm, writePermission);
+  writer.string(1, message.name);
+}
+
+export function readAuthRoleGrantPermissionRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleGrantPermissionRequest = { name: '', perm: undefined },
+): AuthRoleGrantPermissionRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.name = reader.string();
+        break;
+      case 2:
+        message.perm = readPermission(reader, reader.end(), message.perm);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleGrantPermissionResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthRoleGrantPermissionResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthRoleGrantPermissionResponse: MessageCodec<
+  AuthRoleGrantPermissionResponseInit,
+  AuthRoleGrantPermissionResponse
+> = messageCodec('etcdserverpb.AuthRoleGrantPermissionResponse', {
+  write: writeAuthRoleGrantPermissionResponse,
+  read: readAuthRoleGrantPermissionResponse,
+});
+
+export function writeAuthRoleGrantPermissionResponse(
+  writer: MessageWriter,
+  message: AuthRoleGrantPermissionResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthRoleGrantPermissionResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleGrantPermissionResponse = { header: undefined },
+): AuthRoleGrantPermissionResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleRevokePermissionRequest {
+  role: string;
+  key: Uint8Array;
+  rangeEnd: Uint8Array;
+}
+
+export interface AuthRoleRevokePermissionRequestInit {
+  readonly role?: string | undefined;
+  readonly key?: Uint8Array | undefined;
+  readonly rangeEnd?: Uint8Array | undefined;
+}
+
+export const AuthRoleRevokePermissionRequest: MessageCodec<
+  AuthRoleRevokePermissionRequestInit,
+  AuthRoleRevokePermissionRequest
+> = messageCodec('etcdserverpb.AuthRoleRevokePermissionRequest', {
+  write: writeAuthRoleRevokePermissionRequest,
+  read: readAuthRoleRevokePermissionRequest,
+});
+
+export function writeAuthRoleRevokePermissionRequest(
+  writer: MessageWriter,
+  message: AuthRoleRevokePermissionRequestInit,
+): void {
+  writer.bytes(3, message.rangeEnd);
+  writer.bytes(2, message.key);
+  writer.string(1, message.role);
+}
+
+export function readAuthRoleRevokePermissionRequest(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleRevokePermissionRequest = { role: '', key: EMPTY, rangeEnd: EMPTY },
+): AuthRoleRevokePermissionRequest {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.role = reader.string();
+        break;
+      case 2:
+        message.key = reader.bytes();
+        break;
+      case 3:
+        message.rangeEnd = reader.bytes();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface AuthRoleRevokePermissionResponse {
+  header: ResponseHeader | undefined;
+}
+
+export interface AuthRoleRevokePermissionResponseInit {
+  readonly header?: ResponseHeaderInit | undefined;
+}
+
+export const AuthRoleRevokePermissionResponse: MessageCodec<
+  AuthRoleRevokePermissionResponseInit,
+  AuthRoleRevokePermissionResponse
+> = messageCodec('etcdserverpb.AuthRoleRevokePermissionResponse', {
+  write: writeAuthRoleRevokePermissionResponse,
+  read: readAuthRoleRevokePermissionResponse,
+});
+
+export function writeAuthRoleRevokePermissionResponse(
+  writer: MessageWriter,
+  message: AuthRoleRevokePermissionResponseInit,
+): void {
+  writer.message(1, message.header, writeResponseHeader);
+}
+
+export function readAuthRoleRevokePermissionResponse(
+  reader: MessageReader,
+  end: number,
+  message: AuthRoleRevokePermissionResponse = { header: undefined },
+): AuthRoleRevokePermissionResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.header = readResponseHeader(reader, reader.end(), message.header);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export const RPC_PROTO: ProtoFile = {
   descriptor:
-    'Cg5ldGNkL3JwYy5wcm90bxIMZXRjZHNlcnZlcnBiGg9ldGNkL212Y2MucHJvdG8ijQEKDlJlc3BvbnNlSGVhZGVyEiEKCmNsdXN0ZXJfaWQYASABKARCAjABUgljbHVzdGVySWQSHwoJbWVtYmVyX2lkGAIgASgEQgIwAVIIbWVtYmVySWQSGgoIcmV2aXNpb24YAyABKANSCHJldmlzaW9uEhsKCXJhZnRfdGVybRgEIAEoBFIIcmFmdFRlcm0ihAUKDFJhbmdlUmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIbCglyYW5nZV9lbmQYAiABKAxSCHJhbmdlRW5kEhQKBWxpbWl0GAMgASgDUgVsaW1pdBIaCghyZXZpc2lvbhgEIAEoA1IIcmV2aXNpb24SQwoKc29ydF9vcmRlchgFIAEoDjIkLmV0Y2RzZXJ2ZXJwYi5SYW5nZVJlcXVlc3QuU29ydE9yZGVyUglzb3J0T3JkZXISRgoLc29ydF90YXJnZXQYBiABKA4yJS5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0LlNvcnRUYXJnZXRSCnNvcnRUYXJnZXQSIgoMc2VyaWFsaXphYmxlGAcgASgIUgxzZXJpYWxpemFibGUSGwoJa2V5c19vbmx5GAggASgIUghrZXlzT25seRIdCgpjb3VudF9vbmx5GAkgASgIUgljb3VudE9ubHkSKAoQbWluX21vZF9yZXZpc2lvbhgKIAEoA1IObWluTW9kUmV2aXNpb24SKAoQbWF4X21vZF9yZXZpc2lvbhgLIAEoA1IObWF4TW9kUmV2aXNpb24SLgoTbWluX2NyZWF0ZV9yZXZpc2lvbhgMIAEoA1IRbWluQ3JlYXRlUmV2aXNpb24SLgoTbWF4X2NyZWF0ZV9yZXZpc2lvbhgNIAEoA1IRbWF4Q3JlYXRlUmV2aXNpb24iLgoJU29ydE9yZGVyEggKBE5PTkUQABIKCgZBU0NFTkQQARILCgdERVNDRU5EEAIiQgoKU29ydFRhcmdldBIHCgNLRVkQABILCgdWRVJTSU9OEAESCgoGQ1JFQVRFEAISBwoDTU9EEAMSCQoFVkFMVUUQBCKTAQoNUmFuZ2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIiCgNrdnMYAiADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cxISCgRtb3JlGAMgASgIUgRtb3JlEhQKBWNvdW50GAQgASgDUgVjb3VudCJZChNSYW5nZVN0cmVhbVJlc3BvbnNlEkIKDnJhbmdlX3Jlc3BvbnNlGAEgASgLMhsuZXRjZHNlcnZlcnBiLlJhbmdlUmVzcG9uc2VSDXJhbmdlUmVzcG9uc2UirQEKClB1dFJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSFAoFdmFsdWUYAiABKAxSBXZhbHVlEhgKBWxlYXNlGAMgASgDQgIwAVIFbGVhc2USFwoHcHJldl9rdhgEIAEoCFIGcHJldkt2EiEKDGlnbm9yZV92YWx1ZRgFIAEoCFILaWdub3JlVmFsdWUSIQoMaWdub3JlX2xlYXNlGAYgASgIUgtpZ25vcmVMZWFzZSJuCgtQdXRSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIpCgdwcmV2X2t2GAIgASgLMhAubXZjY3BiLktleVZhbHVlUgZwcmV2S3YiXAoSRGVsZXRlUmFuZ2VSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5EhsKCXJhbmdlX2VuZBgCIAEoDFIIcmFuZ2VFbmQSFwoHcHJldl9rdhgDIAEoCFIGcHJldkt2IpIBChNEZWxldGVSYW5nZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhgKB2RlbGV0ZWQYAiABKANSB2RlbGV0ZWQSKwoIcHJldl9rdnMYAyADKAsyEC5tdmNjcGIuS2V5VmFsdWVSB3ByZXZLdnMiqQIKCVJlcXVlc3RPcBJBCg1yZXF1ZXN0X3JhbmdlGAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdEgAUgxyZXF1ZXN0UmFuZ2USOwoLcmVxdWVzdF9wdXQYAiABKAsyGC5ldGNkc2VydmVycGIuUHV0UmVxdWVzdEgAUgpyZXF1ZXN0UHV0ElQKFHJlcXVlc3RfZGVsZXRlX3JhbmdlGAMgASgLMiAuZXRjZHNlcnZlcnBiLkRlbGV0ZVJhbmdlUmVxdWVzdEgAUhJyZXF1ZXN0RGVsZXRlUmFuZ2USOwoLcmVxdWVzdF90eG4YBCABKAsyGC5ldGNkc2VydmVycGIuVHhuUmVxdWVzdEgAUgpyZXF1ZXN0VHhuQgkKB3JlcXVlc3QitwIKClJlc3BvbnNlT3ASRAoOcmVzcG9uc2VfcmFuZ2UYASABKAsyGy5ldGNkc2VydmVycGIuUmFuZ2VSZXNwb25zZUgAUg1yZXNwb25zZVJhbmdlEj4KDHJlc3BvbnNlX3B1dBgCIAEoCzIZLmV0Y2RzZXJ2ZXJwYi5QdXRSZXNwb25zZUgAUgtyZXNwb25zZVB1dBJXChVyZXNwb25zZV9kZWxldGVfcmFuZ2UYAyABKAsyIS5ldGNkc2VydmVycGIuRGVsZXRlUmFuZ2VSZXNwb25zZUgAUhNyZXNwb25zZURlbGV0ZVJhbmdlEj4KDHJlc3BvbnNlX3R4bhgEIAEoCzIZLmV0Y2RzZXJ2ZXJwYi5UeG5SZXNwb25zZUgAUgtyZXNwb25zZVR4bkIKCghyZXNwb25zZSLtAwoHQ29tcGFyZRI7CgZyZXN1bHQYASABKA4yIy5ldGNkc2VydmVycGIuQ29tcGFyZS5Db21wYXJlUmVzdWx0UgZyZXN1bHQSOwoGdGFyZ2V0GAIgASgOMiMuZXRjZHNlcnZlcnBiLkNvbXBhcmUuQ29tcGFyZVRhcmdldFIGdGFyZ2V0EhAKA2tleRgDIAEoDFIDa2V5EhoKB3ZlcnNpb24YBCABKANIAFIHdmVyc2lvbhIpCg9jcmVhdGVfcmV2aXNpb24YBSABKANIAFIOY3JlYXRlUmV2aXNpb24SIwoMbW9kX3JldmlzaW9uGAYgASgDSABSC21vZFJldmlzaW9uEhYKBXZhbHVlGAcgASgMSABSBXZhbHVlEhoKBWxlYXNlGAggASgDQgIwAUgAUgVsZWFzZRIbCglyYW5nZV9lbmQYQCABKAxSCHJhbmdlRW5kIkAKDUNvbXBhcmVSZXN1bHQSCQoFRVFVQUwQABILCgdHUkVBVEVSEAESCAoETEVTUxACEg0KCU5PVF9FUVVBTBADIkcKDUNvbXBhcmVUYXJnZXQSCwoHVkVSU0lPThAAEgoKBkNSRUFURRABEgcKA01PRBACEgkKBVZBTFVFEAMSCQoFTEVBU0UQBEIOCgx0YXJnZXRfdW5pb24iowEKClR4blJlcXVlc3QSLwoHY29tcGFyZRgBIAMoCzIVLmV0Y2RzZXJ2ZXJwYi5Db21wYXJlUgdjb21wYXJlEjEKB3N1Y2Nlc3MYAiADKAsyFy5ldGNkc2VydmVycGIuUmVxdWVzdE9wUgdzdWNjZXNzEjEKB2ZhaWx1cmUYAyADKAsyFy5ldGNkc2VydmVycGIuUmVxdWVzdE9wUgdmYWlsdXJlIpkBCgtUeG5SZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIcCglzdWNjZWVkZWQYAiABKAhSCXN1Y2NlZWRlZBI2CglyZXNwb25zZXMYAyADKAsyGC5ldGNkc2VydmVycGIuUmVzcG9uc2VPcFIJcmVzcG9uc2VzIksKEUNvbXBhY3Rpb25SZXF1ZXN0EhoKCHJldmlzaW9uGAEgASgDUghyZXZpc2lvbhIaCghwaHlzaWNhbBgCIAEoCFIIcGh5c2ljYWwiSgoSQ29tcGFjdGlvblJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyIoYCCgxXYXRjaFJlcXVlc3QSSQoOY3JlYXRlX3JlcXVlc3QYASABKAsyIC5ldGNkc2VydmVycGIuV2F0Y2hDcmVhdGVSZXF1ZXN0SABSDWNyZWF0ZVJlcXVlc3QSSQoOY2FuY2VsX3JlcXVlc3QYAiABKAsyIC5ldGNkc2VydmVycGIuV2F0Y2hDYW5jZWxSZXF1ZXN0SABSDWNhbmNlbFJlcXVlc3QSTwoQcHJvZ3Jlc3NfcmVxdWVzdBgDIAEoCzIiLmV0Y2RzZXJ2ZXJwYi5XYXRjaFByb2dyZXNzUmVxdWVzdEgAUg9wcm9ncmVzc1JlcXVlc3RCDwoNcmVxdWVzdF91bmlvbiLVAgoSV2F0Y2hDcmVhdGVSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5EhsKCXJhbmdlX2VuZBgCIAEoDFIIcmFuZ2VFbmQSJQoOc3RhcnRfcmV2aXNpb24YAyABKANSDXN0YXJ0UmV2aXNpb24SJwoPcHJvZ3Jlc3Nfbm90aWZ5GAQgASgIUg5wcm9ncmVzc05vdGlmeRJFCgdmaWx0ZXJzGAUgAygOMisuZXRjZHNlcnZlcnBiLldhdGNoQ3JlYXRlUmVxdWVzdC5GaWx0ZXJUeXBlUgdmaWx0ZXJzEhcKB3ByZXZfa3YYBiABKAhSBnByZXZLdhIdCgh3YXRjaF9pZBgHIAEoA0ICMAFSB3dhdGNoSWQSGgoIZnJhZ21lbnQYCCABKAhSCGZyYWdtZW50IiUKCkZpbHRlclR5cGUSCQoFTk9QVVQQABIMCghOT0RFTEVURRABIjMKEldhdGNoQ2FuY2VsUmVxdWVzdBIdCgh3YXRjaF9pZBgBIAEoA0ICMAFSB3dhdGNoSWQiFgoUV2F0Y2hQcm9ncmVzc1JlcXVlc3QirQIKDVdhdGNoUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISHQoId2F0Y2hfaWQYAiABKANCAjABUgd3YXRjaElkEhgKB2NyZWF0ZWQYAyABKAhSB2NyZWF0ZWQSGgoIY2FuY2VsZWQYBCABKAhSCGNhbmNlbGVkEikKEGNvbXBhY3RfcmV2aXNpb24YBSABKANSD2NvbXBhY3RSZXZpc2lvbhIjCg1jYW5jZWxfcmVhc29uGAYgASgJUgxjYW5jZWxSZWFzb24SGgoIZnJhZ21lbnQYByABKAhSCGZyYWdtZW50EiUKBmV2ZW50cxgLIAMoCzINLm12Y2NwYi5FdmVudFIGZXZlbnRzIjkKEUxlYXNlR3JhbnRSZXF1ZXN0EhAKA1RUTBgBIAEoA1IDVFRMEhIKAklEGAIgASgDQgIwAVICSUQicAoSTGVhc2VHcmFudFJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhIKAklEGAIgASgDQgIwAVICSUQSEAoDVFRMGAMgASgDUgNUVEwiKAoSTGVhc2VSZXZva2VSZXF1ZXN0EhIKAklEGAEgASgDQgIwAVICSUQiSwoTTGVhc2VSZXZva2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlciIrChVMZWFzZUtlZXBBbGl2ZVJlcXVlc3QSEgoCSUQYASABKANCAjABUgJJRCJ0ChZMZWFzZUtlZXBBbGl2ZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhIKAklEGAIgASgDQgIwAVICSUQSEAoDVFRMGAMgASgDUgNUVEwiQAoWTGVhc2VUaW1lVG9MaXZlUmVxdWVzdBISCgJJRBgBIAEoA0ICMAFSAklEEhIKBGtleXMYAiABKAhSBGtleXMiqQEKF0xlYXNlVGltZVRvTGl2ZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhIKAklEGAIgASgDQgIwAVICSUQSEAoDVFRMGAMgASgDUgNUVEwSHgoKZ3JhbnRlZFRUTBgEIAEoA1IKZ3JhbnRlZFRUTBISCgRrZXlzGAUgAygMUgRrZXlzIhQKEkxlYXNlTGVhc2VzUmVxdWVzdCIhCgtMZWFzZVN0YXR1cxISCgJJRBgBIAEoA0ICMAFSAklEIn4KE0xlYXNlTGVhc2VzUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISMQoGbGVhc2VzGAIgAygLMhkuZXRjZHNlcnZlcnBiLkxlYXNlU3RhdHVzUgZsZWFzZXMibAoGTWVtYmVyEhIKAklEGAEgASgEQgIwAVICSUQSEgoEbmFtZRgCIAEoCVIEbmFtZRIaCghwZWVyVVJMcxgDIAMoCVIIcGVlclVSTHMSHgoKY2xpZW50VVJMcxgEIAMoCVIKY2xpZW50VVJMcyITChFNZW1iZXJMaXN0UmVxdWVzdCJ6ChJNZW1iZXJMaXN0UmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISLgoHbWVtYmVycxgCIAMoCzIULmV0Y2RzZXJ2ZXJwYi5NZW1iZXJSB21lbWJlcnMiswEKDEFsYXJtUmVxdWVzdBI+CgZhY3Rpb24YASABKA4yJi5ldGNkc2VydmVycGIuQWxhcm1SZXF1ZXN0LkFsYXJtQWN0aW9uUgZhY3Rpb24SLQoFYWxhcm0YAyABKA4yFy5ldGNkc2VydmVycGIuQWxhcm1UeXBlUgVhbGFybSI0CgtBbGFybUFjdGlvbhIHCgNHRVQQABIMCghBQ1RJVkFURRABEg4KCkRFQUNUSVZBVEUQAiJcCgtBbGFybU1lbWJlchIeCghtZW1iZXJJRBgBIAEoBEICMAFSCG1lbWJlcklEEi0KBWFsYXJtGAIgASgOMhcuZXRjZHNlcnZlcnBiLkFsYXJtVHlwZVIFYWxhcm0ieAoNQWxhcm1SZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIxCgZhbGFybXMYAiADKAsyGS5ldGNkc2VydmVycGIuQWxhcm1NZW1iZXJSBmFsYXJtcyIPCg1TdGF0dXNSZXF1ZXN0IsEDCg5TdGF0dXNSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIYCgd2ZXJzaW9uGAIgASgJUgd2ZXJzaW9uEhYKBmRiU2l6ZRgDIAEoA1IGZGJTaXplEhoKBmxlYWRlchgEIAEoBEICMAFSBmxlYWRlchIcCglyYWZ0SW5kZXgYBSABKARSCXJhZnRJbmRleBIaCghyYWZ0VGVybRgGIAEoBFIIcmFmdFRlcm0SKgoQcmFmdEFwcGxpZWRJbmRleBgHIAEoBFIQcmFmdEFwcGxpZWRJbmRleBIWCgZlcnJvcnMYCCADKAlSBmVycm9ycxIgCgtkYlNpemVJblVzZRgJIAEoA1ILZGJTaXplSW5Vc2USJgoOc3RvcmFnZVZlcnNpb24YCyABKAlSDnN0b3JhZ2VWZXJzaW9uEiAKC2RiU2l6ZVF1b3RhGAwgASgDUgtkYlNpemVRdW90YRJBCg1kb3duZ3JhZGVJbmZvGA0gASgLMhsuZXRjZHNlcnZlcnBiLkRvd25ncmFkZUluZm9SDWRvd25ncmFkZUluZm8iDwoNRG93bmdyYWRlSW5mbyITChFEZWZyYWdtZW50UmVxdWVzdCJKChJEZWZyYWdtZW50UmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXIiEQoPU25hcHNob3RSZXF1ZXN0IoUBChBTbmFwc2hvdFJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEicKD3JlbWFpbmluZ19ieXRlcxgCIAEoBFIOcmVtYWluaW5nQnl0ZXMSEgoEYmxvYhgDIAEoDFIEYmxvYiITChFBdXRoU3RhdHVzUmVxdWVzdCJkChJBdXRoU3RhdHVzUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISGAoHZW5hYmxlZBgCIAEoCFIHZW5hYmxlZCJFChNBdXRoZW50aWNhdGVSZXF1ZXN0EhIKBG5hbWUYASABKAlSBG5hbWUSGgoIcGFzc3dvcmQYAiABKAlSCHBhc3N3b3JkImIKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhQKBXRva2VuGAIgASgJUgV0b2tlbiovCglBbGFybVR5cGUSCAoETk9ORRAAEgsKB05PU1BBQ0UQARILCgdDT1JSVVBUEAIysAMKAktWEkAKBVJhbmdlEhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdBobLmV0Y2RzZXJ2ZXJwYi5SYW5nZVJlc3BvbnNlEk4KC1JhbmdlU3RyZWFtEhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdBohLmV0Y2RzZXJ2ZXJwYi5SYW5nZVN0cmVhbVJlc3BvbnNlMAESOgoDUHV0EhguZXRjZHNlcnZlcnBiLlB1dFJlcXVlc3QaGS5ldGNkc2VydmVycGIuUHV0UmVzcG9uc2USUgoLRGVsZXRlUmFuZ2USIC5ldGNkc2VydmVycGIuRGVsZXRlUmFuZ2VSZXF1ZXN0GiEuZXRjZHNlcnZlcnBiLkRlbGV0ZVJhbmdlUmVzcG9uc2USOgoDVHhuEhguZXRjZHNlcnZlcnBiLlR4blJlcXVlc3QaGS5ldGNkc2VydmVycGIuVHhuUmVzcG9uc2USTAoHQ29tcGFjdBIfLmV0Y2RzZXJ2ZXJwYi5Db21wYWN0aW9uUmVxdWVzdBogLmV0Y2RzZXJ2ZXJwYi5Db21wYWN0aW9uUmVzcG9uc2UyTQoFV2F0Y2gSRAoFV2F0Y2gSGi5ldGNkc2VydmVycGIuV2F0Y2hSZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLldhdGNoUmVzcG9uc2UoATABMsEDCgVMZWFzZRJPCgpMZWFzZUdyYW50Eh8uZXRjZHNlcnZlcnBiLkxlYXNlR3JhbnRSZXF1ZXN0GiAuZXRjZHNlcnZlcnBiLkxlYXNlR3JhbnRSZXNwb25zZRJSCgtMZWFzZVJldm9rZRIgLmV0Y2RzZXJ2ZXJwYi5MZWFzZVJldm9rZVJlcXVlc3QaIS5ldGNkc2VydmVycGIuTGVhc2VSZXZva2VSZXNwb25zZRJfCg5MZWFzZUtlZXBBbGl2ZRIjLmV0Y2RzZXJ2ZXJwYi5MZWFzZUtlZXBBbGl2ZVJlcXVlc3QaJC5ldGNkc2VydmVycGIuTGVhc2VLZWVwQWxpdmVSZXNwb25zZSgBMAESXgoPTGVhc2VUaW1lVG9MaXZlEiQuZXRjZHNlcnZlcnBiLkxlYXNlVGltZVRvTGl2ZVJlcXVlc3QaJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2USUgoLTGVhc2VMZWFzZXMSIC5ldGNkc2VydmVycGIuTGVhc2VMZWFzZXNSZXF1ZXN0GiEuZXRjZHNlcnZlcnBiLkxlYXNlTGVhc2VzUmVzcG9uc2UyWgoHQ2x1c3RlchJPCgpNZW1iZXJMaXN0Eh8uZXRjZHNlcnZlcnBiLk1lbWJlckxpc3RSZXF1ZXN0GiAuZXRjZHNlcnZlcnBiLk1lbWJlckxpc3RSZXNwb25zZTKyAgoLTWFpbnRlbmFuY2USQAoFQWxhcm0SGi5ldGNkc2VydmVycGIuQWxhcm1SZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLkFsYXJtUmVzcG9uc2USQwoGU3RhdHVzEhsuZXRjZHNlcnZlcnBiLlN0YXR1c1JlcXVlc3QaHC5ldGNkc2VydmVycGIuU3RhdHVzUmVzcG9uc2USTwoKRGVmcmFnbWVudBIfLmV0Y2RzZXJ2ZXJwYi5EZWZyYWdtZW50UmVxdWVzdBogLmV0Y2RzZXJ2ZXJwYi5EZWZyYWdtZW50UmVzcG9uc2USSwoIU25hcHNob3QSHS5ldGNkc2VydmVycGIuU25hcHNob3RSZXF1ZXN0Gh4uZXRjZHNlcnZlcnBiLlNuYXBzaG90UmVzcG9uc2UwATKuAQoEQXV0aBJPCgpBdXRoU3RhdHVzEh8uZXRjZHNlcnZlcnBiLkF1dGhTdGF0dXNSZXF1ZXN0GiAuZXRjZHNlcnZlcnBiLkF1dGhTdGF0dXNSZXNwb25zZRJVCgxBdXRoZW50aWNhdGUSIS5ldGNkc2VydmVycGIuQXV0aGVudGljYXRlUmVxdWVzdBoiLmV0Y2RzZXJ2ZXJwYi5BdXRoZW50aWNhdGVSZXNwb25zZUITWhFldGNkL2V0Y2RzZXJ2ZXJwYmIGcHJvdG8z',
-  imports: [MVCC_PROTO],
+    'Cg5ldGNkL3JwYy5wcm90bxIMZXRjZHNlcnZlcnBiGg9ldGNkL2F1dGgucHJvdG8aD2V0Y2QvbXZjYy5wcm90byKNAQoOUmVzcG9uc2VIZWFkZXISIQoKY2x1c3Rlcl9pZBgBIAEoBEICMAFSCWNsdXN0ZXJJZBIfCgltZW1iZXJfaWQYAiABKARCAjABUghtZW1iZXJJZBIaCghyZXZpc2lvbhgDIAEoA1IIcmV2aXNpb24SGwoJcmFmdF90ZXJtGAQgASgEUghyYWZ0VGVybSKEBQoMUmFuZ2VSZXF1ZXN0EhAKA2tleRgBIAEoDFIDa2V5EhsKCXJhbmdlX2VuZBgCIAEoDFIIcmFuZ2VFbmQSFAoFbGltaXQYAyABKANSBWxpbWl0EhoKCHJldmlzaW9uGAQgASgDUghyZXZpc2lvbhJDCgpzb3J0X29yZGVyGAUgASgOMiQuZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdC5Tb3J0T3JkZXJSCXNvcnRPcmRlchJGCgtzb3J0X3RhcmdldBgGIAEoDjIlLmV0Y2RzZXJ2ZXJwYi5SYW5nZVJlcXVlc3QuU29ydFRhcmdldFIKc29ydFRhcmdldBIiCgxzZXJpYWxpemFibGUYByABKAhSDHNlcmlhbGl6YWJsZRIbCglrZXlzX29ubHkYCCABKAhSCGtleXNPbmx5Eh0KCmNvdW50X29ubHkYCSABKAhSCWNvdW50T25seRIoChBtaW5fbW9kX3JldmlzaW9uGAogASgDUg5taW5Nb2RSZXZpc2lvbhIoChBtYXhfbW9kX3JldmlzaW9uGAsgASgDUg5tYXhNb2RSZXZpc2lvbhIuChNtaW5fY3JlYXRlX3JldmlzaW9uGAwgASgDUhFtaW5DcmVhdGVSZXZpc2lvbhIuChNtYXhfY3JlYXRlX3JldmlzaW9uGA0gASgDUhFtYXhDcmVhdGVSZXZpc2lvbiIuCglTb3J0T3JkZXISCAoETk9ORRAAEgoKBkFTQ0VORBABEgsKB0RFU0NFTkQQAiJCCgpTb3J0VGFyZ2V0EgcKA0tFWRAAEgsKB1ZFUlNJT04QARIKCgZDUkVBVEUQAhIHCgNNT0QQAxIJCgVWQUxVRRAEIpMBCg1SYW5nZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEiIKA2t2cxgCIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZVIDa3ZzEhIKBG1vcmUYAyABKAhSBG1vcmUSFAoFY291bnQYBCABKANSBWNvdW50IlkKE1JhbmdlU3RyZWFtUmVzcG9uc2USQgoOcmFuZ2VfcmVzcG9uc2UYASABKAsyGy5ldGNkc2VydmVycGIuUmFuZ2VSZXNwb25zZVINcmFuZ2VSZXNwb25zZSKtAQoKUHV0UmVxdWVzdBIQCgNrZXkYASABKAxSA2tleRIUCgV2YWx1ZRgCIAEoDFIFdmFsdWUSGAoFbGVhc2UYAyABKANCAjABUgVsZWFzZRIXCgdwcmV2X2t2GAQgASgIUgZwcmV2S3YSIQoMaWdub3JlX3ZhbHVlGAUgASgIUgtpZ25vcmVWYWx1ZRIhCgxpZ25vcmVfbGVhc2UYBiABKAhSC2lnbm9yZUxlYXNlIm4KC1B1dFJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEikKB3ByZXZfa3YYAiABKAsyEC5tdmNjcGIuS2V5VmFsdWVSBnByZXZLdiJcChJEZWxldGVSYW5nZVJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSGwoJcmFuZ2VfZW5kGAIgASgMUghyYW5nZUVuZBIXCgdwcmV2X2t2GAMgASgIUgZwcmV2S3YikgEKE0RlbGV0ZVJhbmdlUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISGAoHZGVsZXRlZBgCIAEoA1IHZGVsZXRlZBIrCghwcmV2X2t2cxgDIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZVIHcHJldkt2cyKpAgoJUmVxdWVzdE9wEkEKDXJlcXVlc3RfcmFuZ2UYASABKAsyGi5ldGNkc2VydmVycGIuUmFuZ2VSZXF1ZXN0SABSDHJlcXVlc3RSYW5nZRI7CgtyZXF1ZXN0X3B1dBgCIAEoCzIYLmV0Y2RzZXJ2ZXJwYi5QdXRSZXF1ZXN0SABSCnJlcXVlc3RQdXQSVAoUcmVxdWVzdF9kZWxldGVfcmFuZ2UYAyABKAsyIC5ldGNkc2VydmVycGIuRGVsZXRlUmFuZ2VSZXF1ZXN0SABSEnJlcXVlc3REZWxldGVSYW5nZRI7CgtyZXF1ZXN0X3R4bhgEIAEoCzIYLmV0Y2RzZXJ2ZXJwYi5UeG5SZXF1ZXN0SABSCnJlcXVlc3RUeG5CCQoHcmVxdWVzdCK3AgoKUmVzcG9uc2VPcBJECg5yZXNwb25zZV9yYW5nZRgBIAEoCzIbLmV0Y2RzZXJ2ZXJwYi5SYW5nZVJlc3BvbnNlSABSDXJlc3BvbnNlUmFuZ2USPgoMcmVzcG9uc2VfcHV0GAIgASgLMhkuZXRjZHNlcnZlcnBiLlB1dFJlc3BvbnNlSABSC3Jlc3BvbnNlUHV0ElcKFXJlc3BvbnNlX2RlbGV0ZV9yYW5nZRgDIAEoCzIhLmV0Y2RzZXJ2ZXJwYi5EZWxldGVSYW5nZVJlc3BvbnNlSABSE3Jlc3BvbnNlRGVsZXRlUmFuZ2USPgoMcmVzcG9uc2VfdHhuGAQgASgLMhkuZXRjZHNlcnZlcnBiLlR4blJlc3BvbnNlSABSC3Jlc3BvbnNlVHhuQgoKCHJlc3BvbnNlIu0DCgdDb21wYXJlEjsKBnJlc3VsdBgBIAEoDjIjLmV0Y2RzZXJ2ZXJwYi5Db21wYXJlLkNvbXBhcmVSZXN1bHRSBnJlc3VsdBI7CgZ0YXJnZXQYAiABKA4yIy5ldGNkc2VydmVycGIuQ29tcGFyZS5Db21wYXJlVGFyZ2V0UgZ0YXJnZXQSEAoDa2V5GAMgASgMUgNrZXkSGgoHdmVyc2lvbhgEIAEoA0gAUgd2ZXJzaW9uEikKD2NyZWF0ZV9yZXZpc2lvbhgFIAEoA0gAUg5jcmVhdGVSZXZpc2lvbhIjCgxtb2RfcmV2aXNpb24YBiABKANIAFILbW9kUmV2aXNpb24SFgoFdmFsdWUYByABKAxIAFIFdmFsdWUSGgoFbGVhc2UYCCABKANCAjABSABSBWxlYXNlEhsKCXJhbmdlX2VuZBhAIAEoDFIIcmFuZ2VFbmQiQAoNQ29tcGFyZVJlc3VsdBIJCgVFUVVBTBAAEgsKB0dSRUFURVIQARIICgRMRVNTEAISDQoJTk9UX0VRVUFMEAMiRwoNQ29tcGFyZVRhcmdldBILCgdWRVJTSU9OEAASCgoGQ1JFQVRFEAESBwoDTU9EEAISCQoFVkFMVUUQAxIJCgVMRUFTRRAEQg4KDHRhcmdldF91bmlvbiKjAQoKVHhuUmVxdWVzdBIvCgdjb21wYXJlGAEgAygLMhUuZXRjZHNlcnZlcnBiLkNvbXBhcmVSB2NvbXBhcmUSMQoHc3VjY2VzcxgCIAMoCzIXLmV0Y2RzZXJ2ZXJwYi5SZXF1ZXN0T3BSB3N1Y2Nlc3MSMQoHZmFpbHVyZRgDIAMoCzIXLmV0Y2RzZXJ2ZXJwYi5SZXF1ZXN0T3BSB2ZhaWx1cmUimQEKC1R4blJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhwKCXN1Y2NlZWRlZBgCIAEoCFIJc3VjY2VlZGVkEjYKCXJlc3BvbnNlcxgDIAMoCzIYLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZU9wUglyZXNwb25zZXMiSwoRQ29tcGFjdGlvblJlcXVlc3QSGgoIcmV2aXNpb24YASABKANSCHJldmlzaW9uEhoKCHBoeXNpY2FsGAIgASgIUghwaHlzaWNhbCJKChJDb21wYWN0aW9uUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXIihgIKDFdhdGNoUmVxdWVzdBJJCg5jcmVhdGVfcmVxdWVzdBgBIAEoCzIgLmV0Y2RzZXJ2ZXJwYi5XYXRjaENyZWF0ZVJlcXVlc3RIAFINY3JlYXRlUmVxdWVzdBJJCg5jYW5jZWxfcmVxdWVzdBgCIAEoCzIgLmV0Y2RzZXJ2ZXJwYi5XYXRjaENhbmNlbFJlcXVlc3RIAFINY2FuY2VsUmVxdWVzdBJPChBwcm9ncmVzc19yZXF1ZXN0GAMgASgLMiIuZXRjZHNlcnZlcnBiLldhdGNoUHJvZ3Jlc3NSZXF1ZXN0SABSD3Byb2dyZXNzUmVxdWVzdEIPCg1yZXF1ZXN0X3VuaW9uItUCChJXYXRjaENyZWF0ZVJlcXVlc3QSEAoDa2V5GAEgASgMUgNrZXkSGwoJcmFuZ2VfZW5kGAIgASgMUghyYW5nZUVuZBIlCg5zdGFydF9yZXZpc2lvbhgDIAEoA1INc3RhcnRSZXZpc2lvbhInCg9wcm9ncmVzc19ub3RpZnkYBCABKAhSDnByb2dyZXNzTm90aWZ5EkUKB2ZpbHRlcnMYBSADKA4yKy5ldGNkc2VydmVycGIuV2F0Y2hDcmVhdGVSZXF1ZXN0LkZpbHRlclR5cGVSB2ZpbHRlcnMSFwoHcHJldl9rdhgGIAEoCFIGcHJldkt2Eh0KCHdhdGNoX2lkGAcgASgDQgIwAVIHd2F0Y2hJZBIaCghmcmFnbWVudBgIIAEoCFIIZnJhZ21lbnQiJQoKRmlsdGVyVHlwZRIJCgVOT1BVVBAAEgwKCE5PREVMRVRFEAEiMwoSV2F0Y2hDYW5jZWxSZXF1ZXN0Eh0KCHdhdGNoX2lkGAEgASgDQgIwAVIHd2F0Y2hJZCIWChRXYXRjaFByb2dyZXNzUmVxdWVzdCKtAgoNV2F0Y2hSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgh3YXRjaF9pZBgCIAEoA0ICMAFSB3dhdGNoSWQSGAoHY3JlYXRlZBgDIAEoCFIHY3JlYXRlZBIaCghjYW5jZWxlZBgEIAEoCFIIY2FuY2VsZWQSKQoQY29tcGFjdF9yZXZpc2lvbhgFIAEoA1IPY29tcGFjdFJldmlzaW9uEiMKDWNhbmNlbF9yZWFzb24YBiABKAlSDGNhbmNlbFJlYXNvbhIaCghmcmFnbWVudBgHIAEoCFIIZnJhZ21lbnQSJQoGZXZlbnRzGAsgAygLMg0ubXZjY3BiLkV2ZW50UgZldmVudHMiOQoRTGVhc2VHcmFudFJlcXVlc3QSEAoDVFRMGAEgASgDUgNUVEwSEgoCSUQYAiABKANCAjABUgJJRCJwChJMZWFzZUdyYW50UmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISEgoCSUQYAiABKANCAjABUgJJRBIQCgNUVEwYAyABKANSA1RUTCIoChJMZWFzZVJldm9rZVJlcXVlc3QSEgoCSUQYASABKANCAjABUgJJRCJLChNMZWFzZVJldm9rZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyIisKFUxlYXNlS2VlcEFsaXZlUmVxdWVzdBISCgJJRBgBIAEoA0ICMAFSAklEInQKFkxlYXNlS2VlcEFsaXZlUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISEgoCSUQYAiABKANCAjABUgJJRBIQCgNUVEwYAyABKANSA1RUTCJAChZMZWFzZVRpbWVUb0xpdmVSZXF1ZXN0EhIKAklEGAEgASgDQgIwAVICSUQSEgoEa2V5cxgCIAEoCFIEa2V5cyKpAQoXTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISEgoCSUQYAiABKANCAjABUgJJRBIQCgNUVEwYAyABKANSA1RUTBIeCgpncmFudGVkVFRMGAQgASgDUgpncmFudGVkVFRMEhIKBGtleXMYBSADKAxSBGtleXMiFAoSTGVhc2VMZWFzZXNSZXF1ZXN0IiEKC0xlYXNlU3RhdHVzEhIKAklEGAEgASgDQgIwAVICSUQifgoTTGVhc2VMZWFzZXNSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIxCgZsZWFzZXMYAiADKAsyGS5ldGNkc2VydmVycGIuTGVhc2VTdGF0dXNSBmxlYXNlcyJsCgZNZW1iZXISEgoCSUQYASABKARCAjABUgJJRBISCgRuYW1lGAIgASgJUgRuYW1lEhoKCHBlZXJVUkxzGAMgAygJUghwZWVyVVJMcxIeCgpjbGllbnRVUkxzGAQgAygJUgpjbGllbnRVUkxzIhMKEU1lbWJlckxpc3RSZXF1ZXN0InoKEk1lbWJlckxpc3RSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIuCgdtZW1iZXJzGAIgAygLMhQuZXRjZHNlcnZlcnBiLk1lbWJlclIHbWVtYmVycyKzAQoMQWxhcm1SZXF1ZXN0Ej4KBmFjdGlvbhgBIAEoDjImLmV0Y2RzZXJ2ZXJwYi5BbGFybVJlcXVlc3QuQWxhcm1BY3Rpb25SBmFjdGlvbhItCgVhbGFybRgDIAEoDjIXLmV0Y2RzZXJ2ZXJwYi5BbGFybVR5cGVSBWFsYXJtIjQKC0FsYXJtQWN0aW9uEgcKA0dFVBAAEgwKCEFDVElWQVRFEAESDgoKREVBQ1RJVkFURRACIlwKC0FsYXJtTWVtYmVyEh4KCG1lbWJlcklEGAEgASgEQgIwAVIIbWVtYmVySUQSLQoFYWxhcm0YAiABKA4yFy5ldGNkc2VydmVycGIuQWxhcm1UeXBlUgVhbGFybSJ4Cg1BbGFybVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEjEKBmFsYXJtcxgCIAMoCzIZLmV0Y2RzZXJ2ZXJwYi5BbGFybU1lbWJlclIGYWxhcm1zIg8KDVN0YXR1c1JlcXVlc3QiwQMKDlN0YXR1c1Jlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhgKB3ZlcnNpb24YAiABKAlSB3ZlcnNpb24SFgoGZGJTaXplGAMgASgDUgZkYlNpemUSGgoGbGVhZGVyGAQgASgEQgIwAVIGbGVhZGVyEhwKCXJhZnRJbmRleBgFIAEoBFIJcmFmdEluZGV4EhoKCHJhZnRUZXJtGAYgASgEUghyYWZ0VGVybRIqChByYWZ0QXBwbGllZEluZGV4GAcgASgEUhByYWZ0QXBwbGllZEluZGV4EhYKBmVycm9ycxgIIAMoCVIGZXJyb3JzEiAKC2RiU2l6ZUluVXNlGAkgASgDUgtkYlNpemVJblVzZRImCg5zdG9yYWdlVmVyc2lvbhgLIAEoCVIOc3RvcmFnZVZlcnNpb24SIAoLZGJTaXplUXVvdGEYDCABKANSC2RiU2l6ZVF1b3RhEkEKDWRvd25ncmFkZUluZm8YDSABKAsyGy5ldGNkc2VydmVycGIuRG93bmdyYWRlSW5mb1INZG93bmdyYWRlSW5mbyIPCg1Eb3duZ3JhZGVJbmZvIhMKEURlZnJhZ21lbnRSZXF1ZXN0IkoKEkRlZnJhZ21lbnRSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlciIRCg9TbmFwc2hvdFJlcXVlc3QihQEKEFNuYXBzaG90UmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISJwoPcmVtYWluaW5nX2J5dGVzGAIgASgEUg5yZW1haW5pbmdCeXRlcxISCgRibG9iGAMgASgMUgRibG9iIhMKEUF1dGhTdGF0dXNSZXF1ZXN0IogBChJBdXRoU3RhdHVzUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXISGAoHZW5hYmxlZBgCIAEoCFIHZW5hYmxlZBIiCgxhdXRoUmV2aXNpb24YAyABKARSDGF1dGhSZXZpc2lvbiJFChNBdXRoZW50aWNhdGVSZXF1ZXN0EhIKBG5hbWUYASABKAlSBG5hbWUSGgoIcGFzc3dvcmQYAiABKAlSCHBhc3N3b3JkImIKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhQKBXRva2VuGAIgASgJUgV0b2tlbiITChFBdXRoRW5hYmxlUmVxdWVzdCJKChJBdXRoRW5hYmxlUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXIiFAoSQXV0aERpc2FibGVSZXF1ZXN0IksKE0F1dGhEaXNhYmxlUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXIidgoSQXV0aFVzZXJBZGRSZXF1ZXN0EhIKBG5hbWUYASABKAlSBG5hbWUSGgoIcGFzc3dvcmQYAiABKAlSCHBhc3N3b3JkEjAKB29wdGlvbnMYAyABKAsyFi5hdXRocGIuVXNlckFkZE9wdGlvbnNSB29wdGlvbnMiSwoTQXV0aFVzZXJBZGRSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlciIoChJBdXRoVXNlckdldFJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZSJhChNBdXRoVXNlckdldFJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhQKBXJvbGVzGAIgAygJUgVyb2xlcyIVChNBdXRoVXNlckxpc3RSZXF1ZXN0ImIKFEF1dGhVc2VyTGlzdFJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEhQKBXVzZXJzGAIgAygJUgV1c2VycyIrChVBdXRoVXNlckRlbGV0ZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZSJOChZBdXRoVXNlckRlbGV0ZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyIncKHUF1dGhVc2VyQ2hhbmdlUGFzc3dvcmRSZXF1ZXN0EhIKBG5hbWUYASABKAlSBG5hbWUSGgoIcGFzc3dvcmQYAiABKAlSCHBhc3N3b3JkEiYKDmhhc2hlZFBhc3N3b3JkGAMgASgJUg5oYXNoZWRQYXNzd29yZCJWCh5BdXRoVXNlckNoYW5nZVBhc3N3b3JkUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXIiQgoYQXV0aFVzZXJHcmFudFJvbGVSZXF1ZXN0EhIKBHVzZXIYASABKAlSBHVzZXISEgoEcm9sZRgCIAEoCVIEcm9sZSJRChlBdXRoVXNlckdyYW50Um9sZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyIkMKGUF1dGhVc2VyUmV2b2tlUm9sZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRISCgRyb2xlGAIgASgJUgRyb2xlIlIKGkF1dGhVc2VyUmV2b2tlUm9sZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyIigKEkF1dGhSb2xlQWRkUmVxdWVzdBISCgRuYW1lGAEgASgJUgRuYW1lIksKE0F1dGhSb2xlQWRkUmVzcG9uc2USNAoGaGVhZGVyGAEgASgLMhwuZXRjZHNlcnZlcnBiLlJlc3BvbnNlSGVhZGVyUgZoZWFkZXIiKAoSQXV0aFJvbGVHZXRSZXF1ZXN0EhIKBHJvbGUYASABKAlSBHJvbGUicwoTQXV0aFJvbGVHZXRSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchImCgRwZXJtGAIgAygLMhIuYXV0aHBiLlBlcm1pc3Npb25SBHBlcm0iFQoTQXV0aFJvbGVMaXN0UmVxdWVzdCJiChRBdXRoUm9sZUxpc3RSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIUCgVyb2xlcxgCIAMoCVIFcm9sZXMiKwoVQXV0aFJvbGVEZWxldGVSZXF1ZXN0EhIKBHJvbGUYASABKAlSBHJvbGUiTgoWQXV0aFJvbGVEZWxldGVSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlciJcCh5BdXRoUm9sZUdyYW50UGVybWlzc2lvblJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRImCgRwZXJtGAIgASgLMhIuYXV0aHBiLlBlcm1pc3Npb25SBHBlcm0iVwofQXV0aFJvbGVHcmFudFBlcm1pc3Npb25SZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlciJkCh9BdXRoUm9sZVJldm9rZVBlcm1pc3Npb25SZXF1ZXN0EhIKBHJvbGUYASABKAlSBHJvbGUSEAoDa2V5GAIgASgMUgNrZXkSGwoJcmFuZ2VfZW5kGAMgASgMUghyYW5nZUVuZCJYCiBBdXRoUm9sZVJldm9rZVBlcm1pc3Npb25SZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlciovCglBbGFybVR5cGUSCAoETk9ORRAAEgsKB05PU1BBQ0UQARILCgdDT1JSVVBUEAIysAMKAktWEkAKBVJhbmdlEhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdBobLmV0Y2RzZXJ2ZXJwYi5SYW5nZVJlc3BvbnNlEk4KC1JhbmdlU3RyZWFtEhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdBohLmV0Y2RzZXJ2ZXJwYi5SYW5nZVN0cmVhbVJlc3BvbnNlMAESOgoDUHV0EhguZXRjZHNlcnZlcnBiLlB1dFJlcXVlc3QaGS5ldGNkc2VydmVycGIuUHV0UmVzcG9uc2USUgoLRGVsZXRlUmFuZ2USIC5ldGNkc2VydmVycGIuRGVsZXRlUmFuZ2VSZXF1ZXN0GiEuZXRjZHNlcnZlcnBiLkRlbGV0ZVJhbmdlUmVzcG9uc2USOgoDVHhuEhguZXRjZHNlcnZlcnBiLlR4blJlcXVlc3QaGS5ldGNkc2VydmVycGIuVHhuUmVzcG9uc2USTAoHQ29tcGFjdBIfLmV0Y2RzZXJ2ZXJwYi5Db21wYWN0aW9uUmVxdWVzdBogLmV0Y2RzZXJ2ZXJwYi5Db21wYWN0aW9uUmVzcG9uc2UyTQoFV2F0Y2gSRAoFV2F0Y2gSGi5ldGNkc2VydmVycGIuV2F0Y2hSZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLldhdGNoUmVzcG9uc2UoATABMsEDCgVMZWFzZRJPCgpMZWFzZUdyYW50Eh8uZXRjZHNlcnZlcnBiLkxlYXNlR3JhbnRSZXF1ZXN0GiAuZXRjZHNlcnZlcnBiLkxlYXNlR3JhbnRSZXNwb25zZRJSCgtMZWFzZVJldm9rZRIgLmV0Y2RzZXJ2ZXJwYi5MZWFzZVJldm9rZVJlcXVlc3QaIS5ldGNkc2VydmVycGIuTGVhc2VSZXZva2VSZXNwb25zZRJfCg5MZWFzZUtlZXBBbGl2ZRIjLmV0Y2RzZXJ2ZXJwYi5MZWFzZUtlZXBBbGl2ZVJlcXVlc3QaJC5ldGNkc2VydmVycGIuTGVhc2VLZWVwQWxpdmVSZXNwb25zZSgBMAESXgoPTGVhc2VUaW1lVG9MaXZlEiQuZXRjZHNlcnZlcnBiLkxlYXNlVGltZVRvTGl2ZVJlcXVlc3QaJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2USUgoLTGVhc2VMZWFzZXMSIC5ldGNkc2VydmVycGIuTGVhc2VMZWFzZXNSZXF1ZXN0GiEuZXRjZHNlcnZlcnBiLkxlYXNlTGVhc2VzUmVzcG9uc2UyWgoHQ2x1c3RlchJPCgpNZW1iZXJMaXN0Eh8uZXRjZHNlcnZlcnBiLk1lbWJlckxpc3RSZXF1ZXN0GiAuZXRjZHNlcnZlcnBiLk1lbWJlckxpc3RSZXNwb25zZTKyAgoLTWFpbnRlbmFuY2USQAoFQWxhcm0SGi5ldGNkc2VydmVycGIuQWxhcm1SZXF1ZXN0GhsuZXRjZHNlcnZlcnBiLkFsYXJtUmVzcG9uc2USQwoGU3RhdHVzEhsuZXRjZHNlcnZlcnBiLlN0YXR1c1JlcXVlc3QaHC5ldGNkc2VydmVycGIuU3RhdHVzUmVzcG9uc2USTwoKRGVmcmFnbWVudBIfLmV0Y2RzZXJ2ZXJwYi5EZWZyYWdtZW50UmVxdWVzdBogLmV0Y2RzZXJ2ZXJwYi5EZWZyYWdtZW50UmVzcG9uc2USSwoIU25hcHNob3QSHS5ldGNkc2VydmVycGIuU25hcHNob3RSZXF1ZXN0Gh4uZXRjZHNlcnZlcnBiLlNuYXBzaG90UmVzcG9uc2UwATKODAoEQXV0aBJPCgpBdXRoU3RhdHVzEh8uZXRjZHNlcnZlcnBiLkF1dGhTdGF0dXNSZXF1ZXN0GiAuZXRjZHNlcnZlcnBiLkF1dGhTdGF0dXNSZXNwb25zZRJVCgxBdXRoZW50aWNhdGUSIS5ldGNkc2VydmVycGIuQXV0aGVudGljYXRlUmVxdWVzdBoiLmV0Y2RzZXJ2ZXJwYi5BdXRoZW50aWNhdGVSZXNwb25zZRJPCgpBdXRoRW5hYmxlEh8uZXRjZHNlcnZlcnBiLkF1dGhFbmFibGVSZXF1ZXN0GiAuZXRjZHNlcnZlcnBiLkF1dGhFbmFibGVSZXNwb25zZRJSCgtBdXRoRGlzYWJsZRIgLmV0Y2RzZXJ2ZXJwYi5BdXRoRGlzYWJsZVJlcXVlc3QaIS5ldGNkc2VydmVycGIuQXV0aERpc2FibGVSZXNwb25zZRJOCgdVc2VyQWRkEiAuZXRjZHNlcnZlcnBiLkF1dGhVc2VyQWRkUmVxdWVzdBohLmV0Y2RzZXJ2ZXJwYi5BdXRoVXNlckFkZFJlc3BvbnNlEk4KB1VzZXJHZXQSIC5ldGNkc2VydmVycGIuQXV0aFVzZXJHZXRSZXF1ZXN0GiEuZXRjZHNlcnZlcnBiLkF1dGhVc2VyR2V0UmVzcG9uc2USUQoIVXNlckxpc3QSIS5ldGNkc2VydmVycGIuQXV0aFVzZXJMaXN0UmVxdWVzdBoiLmV0Y2RzZXJ2ZXJwYi5BdXRoVXNlckxpc3RSZXNwb25zZRJXCgpVc2VyRGVsZXRlEiMuZXRjZHNlcnZlcnBiLkF1dGhVc2VyRGVsZXRlUmVxdWVzdBokLmV0Y2RzZXJ2ZXJwYi5BdXRoVXNlckRlbGV0ZVJlc3BvbnNlEm8KElVzZXJDaGFuZ2VQYXNzd29yZBIrLmV0Y2RzZXJ2ZXJwYi5BdXRoVXNlckNoYW5nZVBhc3N3b3JkUmVxdWVzdBosLmV0Y2RzZXJ2ZXJwYi5BdXRoVXNlckNoYW5nZVBhc3N3b3JkUmVzcG9uc2USYAoNVXNlckdyYW50Um9sZRImLmV0Y2RzZXJ2ZXJwYi5BdXRoVXNlckdyYW50Um9sZVJlcXVlc3QaJy5ldGNkc2VydmVycGIuQXV0aFVzZXJHcmFudFJvbGVSZXNwb25zZRJjCg5Vc2VyUmV2b2tlUm9sZRInLmV0Y2RzZXJ2ZXJwYi5BdXRoVXNlclJldm9rZVJvbGVSZXF1ZXN0GiguZXRjZHNlcnZlcnBiLkF1dGhVc2VyUmV2b2tlUm9sZVJlc3BvbnNlEk4KB1JvbGVBZGQSIC5ldGNkc2VydmVycGIuQXV0aFJvbGVBZGRSZXF1ZXN0GiEuZXRjZHNlcnZlcnBiLkF1dGhSb2xlQWRkUmVzcG9uc2USTgoHUm9sZUdldBIgLmV0Y2RzZXJ2ZXJwYi5BdXRoUm9sZUdldFJlcXVlc3QaIS5ldGNkc2VydmVycGIuQXV0aFJvbGVHZXRSZXNwb25zZRJRCghSb2xlTGlzdBIhLmV0Y2RzZXJ2ZXJwYi5BdXRoUm9sZUxpc3RSZXF1ZXN0GiIuZXRjZHNlcnZlcnBiLkF1dGhSb2xlTGlzdFJlc3BvbnNlElcKClJvbGVEZWxldGUSIy5ldGNkc2VydmVycGIuQXV0aFJvbGVEZWxldGVSZXF1ZXN0GiQuZXRjZHNlcnZlcnBiLkF1dGhSb2xlRGVsZXRlUmVzcG9uc2UScgoTUm9sZUdyYW50UGVybWlzc2lvbhIsLmV0Y2RzZXJ2ZXJwYi5BdXRoUm9sZUdyYW50UGVybWlzc2lvblJlcXVlc3QaLS5ldGNkc2VydmVycGIuQXV0aFJvbGVHcmFudFBlcm1pc3Npb25SZXNwb25zZRJ1ChRSb2xlUmV2b2tlUGVybWlzc2lvbhItLmV0Y2RzZXJ2ZXJwYi5BdXRoUm9sZVJldm9rZVBlcm1pc3Npb25SZXF1ZXN0Gi4uZXRjZHNlcnZlcnBiLkF1dGhSb2xlUmV2b2tlUGVybWlzc2lvblJlc3BvbnNlQhNaEWV0Y2QvZXRjZHNlcnZlcnBiYgZwcm90bzM=',
+  imports: [AUTH_PROTO, MVCC_PROTO],
 };
 
 export const KV = {
@@ -2632,6 +3836,111 @@ export const Auth = {
       name: 'Authenticate',
       request: AuthenticateRequest,
       response: AuthenticateResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    authEnable: {
+      name: 'AuthEnable',
+      request: AuthEnableRequest,
+      response: AuthEnableResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    authDisable: {
+      name: 'AuthDisable',
+      request: AuthDisableRequest,
+      response: AuthDisableResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    userAdd: {
+      name: 'UserAdd',
+      request: AuthUserAddRequest,
+      response: AuthUserAddResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    userGet: {
+      name: 'UserGet',
+      request: AuthUserGetRequest,
+      response: AuthUserGetResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    userList: {
+      name: 'UserList',
+      request: AuthUserListRequest,
+      response: AuthUserListResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    userDelete: {
+      name: 'UserDelete',
+      request: AuthUserDeleteRequest,
+      response: AuthUserDeleteResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    userChangePassword: {
+      name: 'UserChangePassword',
+      request: AuthUserChangePasswordRequest,
+      response: AuthUserChangePasswordResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    userGrantRole: {
+      name: 'UserGrantRole',
+      request: AuthUserGrantRoleRequest,
+      response: AuthUserGrantRoleResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    userRevokeRole: {
+      name: 'UserRevokeRole',
+      request: AuthUserRevokeRoleRequest,
+      response: AuthUserRevokeRoleResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    roleAdd: {
+      name: 'RoleAdd',
+      request: AuthRoleAddRequest,
+      response: AuthRoleAddResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    roleGet: {
+      name: 'RoleGet',
+      request: AuthRoleGetRequest,
+      response: AuthRoleGetResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    roleList: {
+      name: 'RoleList',
+      request: AuthRoleListRequest,
+      response: AuthRoleListResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    roleDelete: {
+      name: 'RoleDelete',
+      request: AuthRoleDeleteRequest,
+      response: AuthRoleDeleteResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    roleGrantPermission: {
+      name: 'RoleGrantPermission',
+      request: AuthRoleGrantPermissionRequest,
+      response: AuthRoleGrantPermissionResponse,
+      isRequestStream: false,
+      isResponseStream: false,
+    },
+    roleRevokePermission: {
+      name: 'RoleRevokePermission',
+      request: AuthRoleRevokePermissionRequest,
+      response: AuthRoleRevokePermissionResponse,
       isRequestStream: false,
       isResponseStream: false,
     },

@@ -1,17 +1,15 @@
-// What etcd's Maintenance and Auth services mean for a keyspace. A member is a store.
+// What etcd's Maintenance service means for a keyspace. A member is a store.
 
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import {
   type AlarmRequest,
   AlarmRequest_AlarmAction,
   type AlarmResponseInit,
   AlarmType,
-  type AuthenticateRequest,
-  type AuthenticateResponseInit,
   type ResponseHeader,
   type StatusResponseInit,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { readAsRoot } from '../auth/auth-calls.ts';
 import type { KeyspaceRouter } from '../client/keyspace-router.ts';
 import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import type { UnaryEtcdCall } from '../etcd-call.ts';
@@ -30,9 +28,6 @@ const REMEDIES: Readonly<Record<string, string>> = {
   MoveLeader: 'Prophet places the leaders; see `mkv shards`',
   Hash: 'the nodes compare their replicas by themselves; see `mkv status`',
   Downgrade: 'see the cluster version in `mkv status`',
-  Auth: 'start the nodes with --auth, and use `mkv user`',
-  User: 'use `mkv user`',
-  Role: 'use `mkv role`',
   Alarm: 'limit writes with `mkv keyspace set --quota`',
 };
 
@@ -52,7 +47,9 @@ export class ClusterCalls {
 
   /** As in etcd, it needs no quorum. */
   async status(call: UnaryEtcdCall): Promise<StatusResponseInit> {
-    const { header, value } = await this.#options.leaders.view(call.keyspace);
+    const { router, leaders } = this.#options;
+    const { header, value, authTag } = await leaders.view(call.keyspace);
+    if (call.identity) await router.auth.confirm(call.keyspace, call.identity, authTag);
     const errors = value.leaderStoreId === NO_ID ? [etcdError('noLeader').message] : [];
     if (value.isFull)
       errors.push(`memberID:${value.leaderStoreId || header.memberId} alarm:NOSPACE`);
@@ -82,21 +79,8 @@ export class ClusterCalls {
     return { header, alarms: isWanted && value.isFull ? [noSpace] : [] };
   }
 
-  async header(call: UnaryEtcdCall): Promise<{ readonly header: ResponseHeader }> {
-    return { header: (await this.#options.router.status(call)).header };
-  }
-
-  /** The password is an API token, which identifies its user and serves as etcd's token too. */
-  async authenticate(
-    { password }: AuthenticateRequest,
-    { checkToken, rejectExposed }: UnaryEtcdCall,
-  ): Promise<AuthenticateResponseInit> {
-    rejectExposed?.(password);
-    if (checkToken === undefined) throw etcdError('authNotEnabled');
-    await checkToken(password).catch((error: unknown) => {
-      const isWrong = error instanceof MatrixError && error.code === 'UNAUTHENTICATED';
-      throw isWrong ? etcdError('authFailed') : error;
-    });
-    return { header: {}, token: password };
+  /** There is nothing to defragment. */
+  async defragment(call: UnaryEtcdCall): Promise<{ readonly header: ResponseHeader }> {
+    return { header: (await readAsRoot(this.#options.router, call)).header };
   }
 }

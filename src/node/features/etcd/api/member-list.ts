@@ -7,6 +7,7 @@ import type { Member, MemberListResponseInit } from '../../../../lib/wire/gen/et
 import type { EtcdPort } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { AddressBook } from '../../../prophet/client/address-book.ts';
 import type { EtcdPorts } from '../client/etcd-ports.ts';
+import type { KeyspaceRouter } from '../client/keyspace-router.ts';
 import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import type { EtcdCall } from '../etcd-call.ts';
 import { selectsKeyspace } from '../select-keyspace.ts';
@@ -16,6 +17,7 @@ export interface MemberListOptions {
   readonly nodeName: string;
   readonly leaders: LeaderMonitor;
   readonly ports: EtcdPorts;
+  readonly router: KeyspaceRouter;
 }
 
 const WILDCARD = /^(?:0\.0\.0\.0|::)$/;
@@ -34,7 +36,8 @@ export async function memberList(
   const prefersEtcdPort = ports.own.some(({ port }) => port === dialed?.port);
   const needsPorts = prefersEtcdPort || keyspace !== (call.keyspaceHeader ?? DEFAULT_KEYSPACE);
   const view = leaders.localView(keyspace) ?? leaders.view(keyspace);
-  const [{ header }] = await Promise.all([view, needsPorts && ports.refresh()]);
+  const [{ header, authTag }] = await Promise.all([view, needsPorts && ports.refresh()]);
+  if (call.identity) await options.router.auth.confirm(keyspace, call.identity, authTag);
   const members = addressBook.stores.flatMap(({ id, name, address, httpAddress }): Member[] => {
     const client = parseHostPort(httpAddress);
     if (address === '' || client === undefined) return [];

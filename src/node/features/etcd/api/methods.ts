@@ -13,8 +13,10 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.ts';
 import type { Method, Service } from '../../../../lib/wire/protobuf/service.ts';
+import { AuthCalls, type AuthCallsOptions } from '../auth/auth-calls.ts';
 import { lookUpLimits } from '../client/limit-lookup.ts';
 import type { EtcdCall, EtcdMethod, ResponseSink, UnaryEtcdCall } from '../etcd-call.ts';
+import type { Change } from '../state/auth/change-auth.ts';
 import { WatchStream } from '../watch/watch-stream.ts';
 import { ClusterCalls, type ClusterCallsOptions } from './cluster-calls.ts';
 import { KvCalls, type KvCallsOptions } from './kv-calls.ts';
@@ -24,7 +26,8 @@ import { QueueCalls, type QueueCallsOptions } from './queue-calls.ts';
 import { SnapshotCalls } from './snapshot-calls.ts';
 
 export interface MethodsOptions
-  extends ClusterCallsOptions,
+  extends AuthCallsOptions,
+    ClusterCallsOptions,
     KvCallsOptions,
     LeaseCallsOptions,
     MemberListOptions,
@@ -43,23 +46,6 @@ export const ETCD_SERVICES: readonly Service[] = [
 
 /** The methods of etcd that a keyspace does not have, by service, with their paths below `/v3`. */
 export const MISSING_METHODS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  [Auth.typeName]: {
-    AuthDisable: 'auth/disable',
-    AuthEnable: 'auth/enable',
-    RoleAdd: 'auth/role/add',
-    RoleDelete: 'auth/role/delete',
-    RoleGet: 'auth/role/get',
-    RoleGrantPermission: 'auth/role/grant',
-    RoleList: 'auth/role/list',
-    RoleRevokePermission: 'auth/role/revoke',
-    UserAdd: 'auth/user/add',
-    UserChangePassword: 'auth/user/changepw',
-    UserDelete: 'auth/user/delete',
-    UserGet: 'auth/user/get',
-    UserGrantRole: 'auth/user/grant',
-    UserList: 'auth/user/list',
-    UserRevokeRole: 'auth/user/revoke',
-  },
   [Cluster.typeName]: {
     MemberAdd: 'cluster/member/add',
     MemberPromote: 'cluster/member/promote',
@@ -88,7 +74,7 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
   const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } = Lease.methods;
   const { campaign, proclaim, leader, observe, resign } = Election.methods;
   const { alarm, status, defragment, snapshot } = Maintenance.methods;
-  const { authStatus, authenticate } = Auth.methods;
+  const auth = new AuthCalls(options);
   const methods = [
     read(KV.methods.range, ['kv/range'], kv.range.bind(kv)),
     serverStream(KV.methods.rangeStream, [], kv.rangeStream.bind(kv)),
@@ -120,24 +106,57 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
     ),
     read(alarm, ['maintenance/alarm'], cluster.alarm.bind(cluster)),
     read(status, ['maintenance/status'], (_, call) => cluster.status(call)),
-    read(defragment, ['maintenance/defragment'], (_, call) => cluster.header(call)),
+    read(defragment, ['maintenance/defragment'], (_, call) => cluster.defragment(call)),
     serverStream(snapshot, ['maintenance/snapshot'], (_, sink, call) =>
       snapshots.snapshot(sink, call),
     ),
 
-    read(authStatus, ['auth/status'], async (_, call) => ({
-      ...(await cluster.header(call)),
-      enabled: call.checkToken !== undefined,
-    })),
+    ...authMethods(auth),
   ];
   const lookUpRequestBytes = async (keyspace: string): Promise<number> =>
     (await lookUpLimits(options.leaders, keyspace)).maxRequestBytes;
   return [
     ...methods.map((one) => ({ ...one, lookUpRequestBytes })),
     {
-      ...read(authenticate, ['auth/authenticate'], cluster.authenticate.bind(cluster)),
+      ...read(Auth.methods.authenticate, ['auth/authenticate'], auth.authenticate.bind(auth)),
       isPublic: true,
     },
+  ];
+}
+
+function authMethods(auth: AuthCalls): readonly EtcdMethod[] {
+  const { methods } = Auth;
+  const change = <Request>(
+    method: Typed<Request>,
+    path: string,
+    changeOf: (request: Request) => Change,
+  ): EtcdMethod =>
+    write(method, [`auth/${path}`], (request, call) => auth.change(changeOf(request), call));
+  return [
+    read(methods.authStatus, ['auth/status'], (_, call) => auth.status(call)),
+    change(methods.authEnable, 'enable', () => ({ case: 'enable', value: true })),
+    change(methods.authDisable, 'disable', () => ({ case: 'disable', value: true })),
+
+    read(methods.userList, ['auth/user/list'], (_, call) => auth.users(call)),
+    read(methods.userGet, ['auth/user/get'], ({ name }, call) => auth.user(name, call)),
+    write(methods.userAdd, ['auth/user/add'], auth.addUser.bind(auth)),
+    write(methods.userChangePassword, ['auth/user/changepw'], auth.setPassword.bind(auth)),
+    change(methods.userDelete, 'user/delete', ({ name }) => ({ case: 'deleteUser', value: name })),
+    change(methods.userGrantRole, 'user/grant', (value) => ({ case: 'grantRole', value })),
+    change(methods.userRevokeRole, 'user/revoke', (value) => ({ case: 'revokeRole', value })),
+
+    read(methods.roleList, ['auth/role/list'], (_, call) => auth.roles(call)),
+    read(methods.roleGet, ['auth/role/get'], ({ role }, call) => auth.role(role, call)),
+    change(methods.roleAdd, 'role/add', ({ name }) => ({ case: 'addRole', value: name })),
+    change(methods.roleDelete, 'role/delete', ({ role }) => ({ case: 'deleteRole', value: role })),
+    change(methods.roleGrantPermission, 'role/grant', (value) => ({
+      case: 'grantPermission',
+      value,
+    })),
+    change(methods.roleRevokePermission, 'role/revoke', (value) => ({
+      case: 'revokePermission',
+      value,
+    })),
   ];
 }
 

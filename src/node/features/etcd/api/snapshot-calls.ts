@@ -9,9 +9,10 @@ import {
   RangeRequest_SortTarget,
   type SnapshotResponseInit,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { readAsRoot } from '../auth/auth-calls.ts';
 import type { KeyspaceRouter } from '../client/keyspace-router.ts';
 import { RangeCursor, rangeRequest } from '../client/ranges.ts';
-import { type EtcdCall, type ResponseSink, runBudgeted } from '../etcd-call.ts';
+import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { CODE, EtcdError, etcdError } from '../etcd-error.ts';
 import { LEASES_MAX, TTL_SECONDS_MIN } from '../etcd-limits.ts';
 
@@ -51,6 +52,8 @@ export class SnapshotCalls {
 
   async snapshot(sink: Stream['sink'], call: EtcdCall): Promise<void> {
     const { keyspace } = call;
+    const { clock, router } = this.#options;
+    await readAsRoot(router, stepOf(call, clock));
     const count = (change: number): number => {
       const running = (this.#running.get(keyspace) ?? 0) + change;
       if (running === 0) this.#running.delete(keyspace);

@@ -9,6 +9,11 @@ import {
   QUOTA_BYTES_MIN,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import {
+  AUTH_BYTES_MAX,
+  CLIENT_AUTHORITIES_BYTES_MAX,
+  USERS_BYTES_MAX,
+} from '../../../../lib/api/keyspace/keyspace-users.ts';
+import {
   DEFAULT_REQUEST_LIMITS,
   HIGHEST_REQUEST_LIMITS,
   type RequestLimits,
@@ -16,7 +21,12 @@ import {
 } from '../../../../lib/api/keyspace/request-limits.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../../lib/kernel/quantity.ts';
-import type { KeyspaceSettings as StoredSettings } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import { certificateError, certificatesIn } from '../../../../lib/tls/pem.ts';
+import {
+  KeyspaceAuth,
+  type KeyspaceAuthSettings,
+  type KeyspaceSettings as StoredSettings,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { KEY_BYTES_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 
 const RETENTION_MS_MIN = 1000;
@@ -55,6 +65,31 @@ function checkLimits(limits: Partial<RequestLimits>): void {
   }
   if (!isWithin(maxTxnOps, low.maxTxnOps, high.maxTxnOps))
     throw invalid(`The limit on operations must be between ${low.maxTxnOps} and ${high.maxTxnOps}`);
+}
+
+/** Undefined if the changes have none. */
+export function authSettingsOf(changes: KeyspaceChanges): KeyspaceAuthSettings | undefined {
+  const { authEnabled: enabled, clientAuthorities: pem } = changes;
+  if (enabled === undefined && pem === undefined) return undefined;
+  return { enabled, clientAuthorities: pem && checkAuthorities(pem) };
+}
+
+/** Keeps only the certificates, in case the text also has a key. */
+function checkAuthorities(pem: string): string {
+  if (pem.length > CLIENT_AUTHORITIES_BYTES_MAX)
+    throw invalid(`The client authorities exceed ${formatSize(CLIENT_AUTHORITIES_BYTES_MAX)}`);
+  const certificates = certificatesIn(pem);
+  if (certificates.length === 0)
+    throw invalid(`The client authorities are not certificates in PEM${certificateError(pem)}`);
+  if (!certificates.every(({ ca }) => ca))
+    throw invalid('A client authority must be the certificate of a CA, with CA:TRUE');
+  return certificates.join('');
+}
+
+export function decodeUsers(bytes: Uint8Array): KeyspaceAuth {
+  if (bytes.length > USERS_BYTES_MAX)
+    throw new MatrixError('TOO_LARGE', `The users and roles exceed ${formatSize(AUTH_BYTES_MAX)}`);
+  return KeyspaceAuth.decodeRequest(bytes);
 }
 
 export function checkSource(source: string): string {

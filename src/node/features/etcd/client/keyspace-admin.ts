@@ -32,12 +32,15 @@ import { START_MAX } from '../etcd-limits.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
 import {
+  authSettingsOf,
   checkContent,
   checkSettings,
   checkSource,
+  decodeUsers,
   isWithin,
   storedSettingsOf,
 } from './admin-checks.ts';
+import { AuthChanges } from './auth-changes.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import type { KeyspaceShards } from './keyspace-shards.ts';
 import { statusOf } from './keyspace-status.ts';
@@ -79,10 +82,12 @@ const PURGE_POLL_MS = 200;
 export class KeyspaceAdmin implements KeyspaceService {
   readonly #options: KeyspaceAdminOptions;
   readonly #gate: VersionGate<keyof typeof FEATURES>;
+  readonly #auth: AuthChanges;
 
   constructor(options: KeyspaceAdminOptions) {
     this.#options = options;
     this.#gate = new VersionGate(FEATURES, options);
+    this.#auth = new AuthChanges(options);
   }
 
   async list(limit: WaitLimit): Promise<readonly KeyspaceStatus[]> {
@@ -136,7 +141,12 @@ export class KeyspaceAdmin implements KeyspaceService {
   async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
     const value = storedSettingsOf(checkSettings(request));
     await this.#requireSupport(request, limit);
+    const auth = authSettingsOf(request);
     await this.#command(request.name, { case: 'configure', value }, limit);
+    if (auth !== undefined)
+      await this.#run(request.name, limit, (context) =>
+        this.#auth.apply({ case: 'configure', value: auth }, context),
+      );
     return await this.#statusAfter('changed', request.name, limit);
   }
 
@@ -185,6 +195,14 @@ export class KeyspaceAdmin implements KeyspaceService {
     });
   }
 
+  users(name: string, limit: ReadLimit): Promise<Uint8Array> {
+    const { router } = this.#options;
+    return this.#run(name, limit, async (context) => {
+      const { authTag } = await router.status(context);
+      return (await router.auth.at(name, authTag)).exported;
+    });
+  }
+
   async load({ name, source, ...content }: RequestOf<'load'>, limit: WaitLimit): Promise<void> {
     checkContent(content);
     const leases = content.leases.map((lease) => ({ ...lease, deadline: 0 }));
@@ -217,8 +235,10 @@ export class KeyspaceAdmin implements KeyspaceService {
     });
   }
 
-  async open({ name, source }: RequestOf<'open'>, limit: WaitLimit): Promise<void> {
-    await this.#command(name, { case: 'open', value: checkSource(source) }, limit);
+  async open({ name, source, users = EMPTY }: RequestOf<'open'>, limit: WaitLimit): Promise<void> {
+    checkSource(source);
+    if (users.length === 0) await this.#command(name, { case: 'open', value: source }, limit);
+    else await this.#run(name, limit, (one) => this.#auth.open(source, decodeUsers(users), one));
   }
 
   async discard({ name, source }: RequestOf<'discard'>, limit: WaitLimit): Promise<void> {

@@ -28,7 +28,13 @@ export function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStat
   const { spareKeys, spareLeases } = shard;
   const loaded = { source: state.spare?.source ?? '', keys: spareKeys, leases: spareLeases };
   const modes = { readOnly: state.readOnly, ...(loaded.source !== '' && { replacement: loaded }) };
-  return { ...settings, ...modes, ...content, ...fullnessOf(shard, quotaBytes) };
+  return {
+    ...settings,
+    ...modes,
+    ...(shard.auth && { auth: shard.auth }),
+    ...content,
+    ...fullnessOf(shard, quotaBytes),
+  };
 }
 
 function fullnessOf(

@@ -99,20 +99,26 @@ export class LeaderMonitor {
     throw outcome.error;
   }
 
-  /** Undefined unless the node has a replica in which the keyspace is open. */
-  localView(keyspace: string): KeyspaceView | undefined {
-    const { kind, memberId } = this.#options;
+  /** Undefined unless the node has a replica in which the keyspace is open, as in `localView`. */
+  openReplica(keyspace: string): Replica<KeyspaceMachine> | undefined {
     const replica = this.#replicaOf(keyspace);
-    if (replica === undefined || !replica.is(kind)) return undefined;
+    if (replica === undefined || !replica.is(this.#options.kind)) return undefined;
+    return keyspaceOf(replica.meta) === keyspace && replica.machine.isOpen ? replica : undefined;
+  }
+
+  localView(keyspace: string): KeyspaceView | undefined {
+    const { memberId } = this.#options;
+    const replica = this.openReplica(keyspace);
+    if (replica === undefined) return undefined;
     const { machine, meta, term } = replica;
-    if (keyspaceOf(meta) !== keyspace || !machine.isOpen) return undefined;
     const { state, revisions, isFull } = machine;
     const { id: clusterId, revision } = state;
     return {
       header: { clusterId, memberId: memberId(), revision, raftTerm: term },
+      authTag: machine.auth.tag,
       value: {
         state: { ...state },
-        sizeBytes: revisions.charged.sizeBytes,
+        sizeBytes: machine.charged.sizeBytes,
         keys: revisions.keys,
         leaderStoreId: replicaById(meta, this.#leaderOf(replica))?.storeId ?? NO_ID,
         appliedIndex: replica.status().commit,
@@ -122,9 +128,10 @@ export class LeaderMonitor {
   }
 
   #lastView(keyspace: string): KeyspaceView {
-    const { header = NO_HEADER, value = UNKNOWN } = this.#probes.get(keyspace)?.last ?? {};
+    const last = this.#probes.get(keyspace)?.last;
+    const { header = NO_HEADER, value = UNKNOWN, authTag = 0 } = last ?? {};
     const memberId = this.#options.memberId();
-    return { header: { ...header, memberId }, value: { ...value, leaderStoreId: NO_ID } };
+    return { header: { ...header, memberId }, value: { ...value, leaderStoreId: NO_ID }, authTag };
   }
 
   /** Waits until the leader responds, or has been missing for `LEADERLESS_MS`. */

@@ -18,7 +18,7 @@ import {
   type KeyspaceResponse,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
-import { SESSION_FAILURES, toCommand, toResult } from '../state/commands.ts';
+import { type Issuer, SESSION_FAILURES, toCommand, toResult } from '../state/commands.ts';
 import type { Operation, Transaction } from '../state/transaction.ts';
 
 type Context = CallContext & { readonly keyspace: string };
@@ -32,6 +32,7 @@ export interface SmallWrite {
   readonly session: SessionStamp;
   /** An encoded TxnRequest. */
   readonly txn: Uint8Array;
+  readonly issuer: Issuer;
   readonly context: Context;
 }
 
@@ -59,14 +60,14 @@ export class WriteGroups {
     this.#options = options;
   }
 
-  attempts({ session, txn, context }: SmallWrite): Attempts<KeyspaceResponse> {
+  attempts({ session, txn, issuer, context }: SmallWrite): Attempts<KeyspaceResponse> {
     const { promise, resolve, reject } = Promise.withResolvers<KeyspaceResponse>();
     const run = (): Promise<KeyspaceResponse> => {
       const leave = this.#add(member);
       promise.then(leave, leave);
       return promise;
     };
-    const member = { session, txn, context, mayHaveApplied: false, resolve, reject, run };
+    const member = { session, txn, issuer, context, mayHaveApplied: false, resolve, reject, run };
     return member;
   }
 
@@ -103,7 +104,12 @@ export class WriteGroups {
   #send(group: readonly Member[]): void {
     const { keyspace } = must(group[0], 'A group must have a write').context;
     const deadline = Math.min(...group.map(({ context }) => context.deadline));
-    const writes = group.map(({ session, txn }) => ({ session, txn }));
+    const writes = group.map(({ session, txn, issuer: { authTag, user } }) => ({
+      session,
+      txn,
+      authTag,
+      user,
+    }));
     const attempt = this.#options.attempts(
       { case: 'group', value: { writes } },
       { keyspace, deadline, isSingleAttempt: true },
@@ -124,20 +130,20 @@ export class WriteGroups {
       .catch((malformed: unknown) => fail(malformed, true));
   }
 
-  #settle(group: readonly Member[], { header, result }: KeyspaceResponse): void {
+  #settle(group: readonly Member[], { header, result, authTag }: KeyspaceResponse): void {
     const encoded = result.case === 'outcomes' ? result.value.outcomes : [];
     const outcomes = encoded.map((bytes) => KeyspaceOutcome.decode(bytes));
     group.forEach((member, at) => {
       const outcome = outcomes[at];
       // The keyspace does not exist, or has rejected the stamp. A single call handles both.
       if (outcome === undefined || UNRECORDED.includes(outcome.failure)) this.#sendAlone(member);
-      else member.resolve({ header, sizeBytes: 0, result: toResult(outcome) });
+      else member.resolve({ header, sizeBytes: 0, result: toResult(outcome), authTag });
     });
   }
 
   #sendAlone(member: Member): void {
-    const { session, txn, context } = member;
-    const value = toCommand({ case: 'txn', value: txn }, session);
+    const { session, txn, issuer, context } = member;
+    const value = toCommand({ case: 'txn', value: txn }, session, issuer);
     const attempts = this.#options.attempts({ case: 'command', value }, context);
     attempts.run().then(member.resolve, (error: unknown) => {
       member.mayHaveApplied ||= attempts.mayHaveApplied;

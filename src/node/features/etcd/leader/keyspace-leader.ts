@@ -6,6 +6,7 @@ import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import {
+  type KeyspaceAuthSummary,
   type KeyspaceCommand,
   KeyspacePhase,
   type KeyspaceResponse,
@@ -21,6 +22,7 @@ import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { CatalogLink } from '../catalog/catalog-link.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
+import type { AuthState } from '../state/auth/auth-state.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { ThreadShare } from '../thread-share.ts';
 import { Housekeeping } from './housekeeping.ts';
@@ -80,7 +82,13 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     } catch (error) {
       const failure = failureOf(error);
       if (failure === undefined) throw error;
-      response = { header: undefined, sizeBytes: 0, result: { case: 'failure', value: failure } };
+      const result = { case: 'failure', value: failure } as const;
+      response = {
+        header: undefined,
+        sizeBytes: 0,
+        result,
+        authTag: isOwn ? replica.machine.auth.tag : 0,
+      };
     }
     // The name may have a new shard by now, so this one cannot say that it is vacant.
     if (replica?.machine.state.isRetired !== true) return response;
@@ -96,7 +104,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     for (const { machine, isLeader } of this.#shards.all()) {
       if (!isLeader || machine.state.phase !== KeyspacePhase.OPEN) continue;
       leaders += 1;
-      fullest = Math.max(fullest, machine.shareOf(machine.revisions.charged));
+      fullest = Math.max(fullest, machine.shareOf(machine.charged));
     }
     metrics.gauge('matrixkv_keyspace_leaders', leaders);
     metrics.gauge('matrixkv_keyspace_quota_ratio', fullest);
@@ -219,7 +227,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const value = {
       name: keyspaceOf(meta) ?? '',
       state: machine && { ...machine.state },
-      sizeBytes: machine?.revisions.charged.sizeBytes ?? 0,
+      sizeBytes: machine?.charged.sizeBytes ?? 0,
       liveBytes: machine?.revisions.live.sizeBytes ?? 0,
       keys: machine?.revisions.keys ?? 0,
       leases: machine?.leases.size ?? 0,
@@ -231,10 +239,12 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       appliedIndex: leader.status().commit,
       isFull: full.some((limit) => limit !== 'leases'),
       full,
-      indexBytes: machine?.indexBytesOf(machine.revisions.charged),
+      auth: machine && summaryOf(machine.auth),
+      indexBytes: machine?.indexBytesOf(machine.charged),
     };
+    const authTag = machine?.auth.tag ?? 0;
     const header = leader.is(this.kind) ? respond(leader, { case: undefined }).header : undefined;
-    return { header, sizeBytes: 0, result: { case: 'description', value } };
+    return { header, sizeBytes: 0, result: { case: 'description', value }, authTag };
   }
 
   #housekeepingOf(replica: Leader): Housekeeping {
@@ -244,4 +254,10 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     this.#housekeeping.set(replica, created);
     return created;
   }
+}
+
+function summaryOf(auth: AuthState): KeyspaceAuthSummary | undefined {
+  if (auth.tag === 0) return undefined;
+  const { isEnabled: enabled, users, roles, fingerprints: clientAuthorities } = auth;
+  return { enabled, users: users.size, roles: roles.size, clientAuthorities };
 }

@@ -33,7 +33,7 @@ function operation(
     countOf: ({ call }) => (call.case === 'group' ? call.value.writes.length : 1),
     isCancellable: ({ call }) => mayBeCostly(call),
     run: (leader, request, deadline) => leader.run(request, deadline),
-    encodeRequest: ({ name, call }) => ({ value: { name, call } }),
+    encodeRequest: ({ name, call, user }) => ({ value: { name, call, user } }),
     decodeRequest: (request, { budget, leader }) => {
       // A listing appends a zero byte to each name to find the next, so it sends invalid names.
       if (request.call.case !== 'describe') checkKeyspaceName(request.name);

@@ -3,6 +3,7 @@
 // them, so it reads at one position.
 
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
+import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import { cancelled, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import { RangeRequest_SortTarget, TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
@@ -15,6 +16,7 @@ import type { ShardAccess } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { HELD_BYTES_MAX } from '../etcd-limits.ts';
+import { Authorizer } from '../state/auth/authorize.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { checkRevision, planTransaction } from '../state/plan-transaction.ts';
 import { after, isBefore, type Position, rangeOf } from '../state/positions.ts';
@@ -96,8 +98,10 @@ export class KeyspaceReads {
     const { case: type, value } = call.call;
     const atNewest = <Value>(steps: Steps<Value>): Steps<Value> =>
       this.#holding(leader, after(revision), steps);
+    const authorizer = call.user ? new Authorizer(machine, call.user) : undefined;
     switch (type) {
       case 'range':
+        if (value.request !== undefined) authorizer?.range(value.request);
         return yield* this.#range(leader, value, call);
       case 'loaded': {
         const source = { revisions: machine.revisions, flushed: this.#options.flushed };
@@ -107,14 +111,21 @@ export class KeyspaceReads {
       }
       case 'history':
         return yield* this.#history(leader, value);
-      case 'lease':
-        return { case: 'lease', value: yield* atNewest(timeToLive(leader, value)) };
+      case 'auth':
+        return { case: 'auth', value: value === machine.auth.tag ? EMPTY : machine.auth.bytes };
+      case 'lease': {
+        const lease = yield* atNewest(timeToLive(leader, value));
+        if (authorizer !== undefined) yield* authorizer.keys(lease.keys);
+        return { case: 'lease', value: lease };
+      }
       case 'leases':
+        if (authorizer !== undefined) yield* atNewest(authorizer.allLeases());
         return value
           ? { case: 'leases', value: { leases: yield* listLeases(machine) } }
           : { case: 'leaseIds', value: yield* packLeaseIds(machine) };
       case 'evaluate': {
         const transaction = parseTransaction(TxnRequest.decode(value));
+        if (authorizer !== undefined) yield* atNewest(authorizer.transaction(transaction));
         const options = { keyspace: machine, flushed: this.#options.flushed, isSliced: true };
         const { branches } = yield* atNewest(planTransaction(transaction, options));
         yield RECORD_COST + value.length;

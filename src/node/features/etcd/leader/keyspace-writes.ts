@@ -12,6 +12,7 @@ import {
   type KeyspaceCommand,
   KeyspaceOutcome,
   type KeyspaceResponse,
+  type KeyspaceWrite,
   type KeyspaceWriteGroup,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ShardAccess } from '../../../core/store/shard-access.ts';
@@ -39,7 +40,7 @@ export interface KeyspaceWritesOptions extends Pick<StoreContext, 'enqueue'> {
 
 type Session = KeyspaceCommand['session'];
 type Proposed = Pick<KeyspaceCommand, 'action'> &
-  Partial<Pick<KeyspaceCommand, 'session' | 'isExempt'>>;
+  Partial<Pick<KeyspaceCommand, 'session' | 'isExempt' | 'authTag' | 'user'>>;
 
 /** A command, and what it takes. */
 interface Write extends Proposed {
@@ -63,11 +64,12 @@ export class KeyspaceWrites {
     this.#costly = new CostlyCalls(options.clock, 'writes');
   }
 
-  async run({ session, action }: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
+  async run(command: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
+    const { session, action, authTag, user } = command;
     const { shards, memory } = this.#options;
     if (action.case === 'txn') {
       const leader = shards.leaderAt(call);
-      const write = this.#weigh(leader, session, action.value);
+      const write = this.#weigh(leader, { session, txn: action.value, authTag, user });
       const propose = (): Promise<KeyspaceResponse> => this.#proposeAlone(write, call);
       return await this.#costly.run({ leader, call, cost: write.cost }, propose);
     }
@@ -76,7 +78,7 @@ export class KeyspaceWrites {
     const growthBytes = indexGrowthOf(action);
     if (action.case === 'load') requireRoomToServe(shards.leaderAt(call), memory, growthBytes);
     return await this.#proposeAlone(
-      { session, action, growthBytes, copiedBytes: 0, cost: 0 },
+      { session, action, authTag, user, growthBytes, copiedBytes: 0, cost: 0 },
       call,
     );
   }
@@ -88,20 +90,21 @@ export class KeyspaceWrites {
   async runGroup(group: KeyspaceWriteGroup, call: Call): Promise<KeyspaceResponse> {
     if (group.writes.length === 0) throw etcdError('badCommand');
     const leader = this.#options.shards.leaderAt(call);
-    const writes = group.writes.map(({ session, txn }) => this.#weigh(leader, session, txn));
+    const writes = group.writes.map((write) => this.#weigh(leader, write));
     const cost = writes.reduce((sum, write) => sum + write.cost, 0);
     const propose = (): Promise<Uint8Array[]> => this.#propose(leader, writes, call);
     const outcomes = await this.#costly.runAtOnce({ leader, call, cost }, propose);
     return respond(leader, { case: 'outcomes', value: { outcomes } });
   }
 
-  encode({ machine, term }: Leader, { session, action, isExempt }: Proposed): Uint8Array {
+  encode({ machine, term }: Leader, proposed: Proposed): Uint8Array {
+    const { session, action, isExempt, authTag, user } = proposed;
     const timestamp = needsTime(action) ? machine.clock.leaderTime(term) : undefined;
     const isSliced = this.#options.clusterVersion() >= SLICED_VERSION;
-    return encodeKeyspaceCommand({ session, timestamp, action, isSliced, isExempt });
+    return encodeKeyspaceCommand({ session, timestamp, action, isSliced, isExempt, authTag, user });
   }
 
-  #weigh({ machine }: Leader, session: Session, txn: Uint8Array): Write {
+  #weigh({ machine }: Leader, { session, txn, authTag, user }: KeyspaceWrite): Write {
     const { index } = machine.revisions;
     const transaction = decodeTransaction(txn);
     const isExempt =
@@ -110,7 +113,7 @@ export class KeyspaceWrites {
     const growthBytes = isExempt ? 0 : growthOfPuts(transaction);
     const { copiedBytes, total: cost } = estimateCost(transaction, index);
     const action = { case: 'txn', value: txn } as const;
-    return { session, action, isExempt, growthBytes, copiedBytes, cost };
+    return { session, action, isExempt, authTag, user, growthBytes, copiedBytes, cost };
   }
 
   async #proposeAlone(write: Write, call: Call): Promise<KeyspaceResponse> {

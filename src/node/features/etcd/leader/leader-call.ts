@@ -14,7 +14,8 @@ import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Position } from '../state/positions.ts';
 
 export interface KeyspaceCall
-  extends KeyspaceRequest,
+  extends Omit<KeyspaceRequest, 'user'>,
+    Partial<Pick<KeyspaceRequest, 'user'>>,
     Pick<Address, 'range'>,
     LocalRead,
     Cancellable {
@@ -39,7 +40,7 @@ export function respond(
   revision = machine.state.revision,
 ): KeyspaceResponse {
   const header = { clusterId: machine.state.id, memberId: 0n, revision, raftTerm: term };
-  return { header, sizeBytes: sizeOfResult(result), result };
+  return { header, sizeBytes: sizeOfResult(result), result, authTag: machine.auth.tag };
 }
 
 function sizeOfResult({ case: type, value }: Result): number {

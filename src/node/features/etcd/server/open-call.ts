@@ -4,12 +4,20 @@ import type {
   AccessControl,
   CertificateState,
   ClientConnection,
+  Delegated,
 } from '../../../../lib/auth/access-control.ts';
 import type { ClientSocket } from '../../../../lib/auth/caller.ts';
 import type { Credential } from '../../../../lib/auth/credential.ts';
 import { authorizeKeyspace } from '../../../../lib/auth/keyspace-access.ts';
+import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { type Certificate, commonNameOf } from '../../../../lib/tls/client-authority.ts';
 import { type Headers, headerOf } from '../../../server/routes/route.ts';
+import { optionalIdentity } from '../auth/identities.ts';
+import { identityOf, TenantCredentials } from '../auth/tenant-credentials.ts';
+import { keyspaceOfToken } from '../auth/tokens.ts';
+import type { AuthCopies } from '../client/auth-copies.ts';
 import type { EtcdCall } from '../etcd-call.ts';
 import { CODE, EtcdError } from '../etcd-error.ts';
 import {
@@ -17,10 +25,13 @@ import {
   keyspaceOfHost,
   STRICT_HEADER,
   selectKeyspace,
+  selectsKeyspace,
 } from '../select-keyspace.ts';
 
 export interface CallOpenerOptions {
+  readonly clock: Clock;
   readonly access: AccessControl;
+  readonly auth: AuthCopies;
   /** The ports of `--etcd-listen`, with the keyspaces to which they are bound. */
   readonly boundKeyspaces?: ReadonlyMap<number, string | undefined> | undefined;
 }
@@ -28,6 +39,7 @@ export interface CallOpenerOptions {
 export interface EtcdSocket extends ClientSocket {
   readonly localAddress?: string | undefined;
   readonly localPort?: number | undefined;
+  getPeerX509Certificate?(): Certificate | undefined;
 }
 
 export interface IncomingRequest {
@@ -42,6 +54,12 @@ export type OpenedCall = Omit<EtcdCall, 'signal'>;
 
 interface Connection {
   readonly client: ClientConnection;
+  /** Undefined without `--auth`. */
+  readonly tenants: TenantCredentials | undefined;
+  /** A certificate that the cluster rejects, and the keyspace that its issuer's name selects. */
+  readonly foreign:
+    | { readonly certificate: Certificate; readonly keyspace: string | undefined }
+    | undefined;
   readonly scheme: string;
   readonly address: string;
   readonly bound: string | undefined;
@@ -63,11 +81,15 @@ export class CallOpener {
   }
 
   credentialOf(socket: EtcdSocket, headers: Headers): Credential {
-    return this.#connectionOf(socket).client.credentialOf(authorizationOf(headers));
+    const authorization = authorizationOf(headers);
+    const tenant = this.#tenantOf(socket, headers, authorization);
+    return tenant?.credential ?? this.#connectionOf(socket).client.credentialOf(authorization);
   }
 
   certificateStateOf(socket: EtcdSocket, headers: Headers): CertificateState {
-    return this.#connectionOf(socket).client.certificateState(authorizationOf(headers));
+    const authorization = authorizationOf(headers);
+    const tenant = authorization === undefined ? this.#tenantOf(socket, headers) : undefined;
+    return (tenant ?? this.#connectionOf(socket).client).certificateState(authorization);
   }
 
   /** Undefined without an accepted certificate. */
@@ -77,9 +99,14 @@ export class CallOpener {
 
   /** Throws INVALID_ARGUMENT for an invalid name. */
   keyspaceOf(socket: EtcdSocket, headers: Headers): string {
-    const { bound } = this.#connectionOf(socket);
+    const { bound, client, foreign } = this.#connectionOf(socket);
+    const ofCredentials = (): string | undefined => {
+      const authorization = authorizationOf(headers);
+      const own = authorization === undefined ? foreign?.keyspace : keyspaceIn(authorization);
+      return own ?? client.credentialOf(authorization).onlyKeyspace;
+    };
     const [header, strict] = [headerOf(headers, KEYSPACE_HEADER), headerOf(headers, STRICT_HEADER)];
-    return selectKeyspace({ bound, header, strict, host: hostOf(headers) });
+    return selectKeyspace({ bound, header, strict, host: hostOf(headers), ofCredentials });
   }
 
   /** Undefined for an invalid name, which `open` reports later. */
@@ -114,19 +141,34 @@ export class CallOpener {
 
   /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
   open({ socket, headers, credential }: IncomingRequest): OpenedCall {
-    const { scheme, address, checkToken, rejectExposed } = this.#connectionOf(socket);
+    const { scheme, address, bound, tenants, checkToken, rejectExposed } =
+      this.#connectionOf(socket);
     const host = hostOf(headers);
     const keyspace = this.keyspaceOf(socket, headers);
+    const header = headerOf(headers, KEYSPACE_HEADER);
+    const token = tokenIn(authorizationOf(headers));
     const hasLeader = headers['hasleader'] ?? headers['grpc-metadata-hasleader'];
     return {
       keyspace,
       origin: `${scheme}://${host !== undefined && AUTHORITY.test(host) ? host : address}`,
-      keyspaceHeader: headerOf(headers, KEYSPACE_HEADER),
+      // The client sends its credentials to other nodes too, like its header.
+      keyspaceHeader: selectsKeyspace(keyspace, { bound, header, host }) ? header : keyspace,
       requiresLeader: hasLeader === 'true',
       authorize: () => authorizeKeyspace(credential, keyspace),
+      identity: tenants === undefined ? optionalIdentity(token, keyspace) : identityOf(credential),
       checkToken,
       rejectExposed,
     };
+  }
+
+  /** Undefined unless only the selected keyspace can vouch for the caller. */
+  #tenantOf(socket: EtcdSocket, headers: Headers, authorization?: string): Delegated | undefined {
+    const { tenants, foreign } = this.#connectionOf(socket);
+    if (tenants === undefined) return undefined;
+    if (authorization !== undefined && keyspaceIn(authorization) === undefined) return undefined;
+    const presented = tokenIn(authorization) ?? foreign?.certificate;
+    const keyspace = presented && this.validKeyspaceOf(socket, headers);
+    return presented && keyspace ? tenants.of(presented, keyspace) : undefined;
   }
 
   #connectionOf(socket: EtcdSocket): Connection {
@@ -137,6 +179,8 @@ export class CallOpener {
       const client = access.connectionOf(socket);
       connection = {
         client,
+        tenants: access.isEnabled ? new TenantCredentials({ ...this.#options, client }) : undefined,
+        foreign: client.certificateState() === 'rejected' ? foreignOf(socket) : undefined,
         scheme: socket.encrypted === true ? 'https' : 'http',
         address: `${localAddress.includes(':') ? `[${localAddress}]` : localAddress}:${localPort}`,
         bound: boundKeyspaces?.get(localPort),
@@ -147,6 +191,22 @@ export class CallOpener {
     }
     return connection;
   }
+}
+
+function foreignOf(socket: EtcdSocket): Connection['foreign'] {
+  const certificate = socket.getPeerX509Certificate?.();
+  if (certificate === undefined) return undefined;
+  return { certificate, keyspace: keyspaceOfHost(commonNameOf(certificate, 'issuer')) };
+}
+
+function tokenIn(authorization: string | undefined): string | undefined {
+  return authorization?.replace(/^bearer +/i, '');
+}
+
+/** Undefined unless it has the token of a keyspace's own user. */
+function keyspaceIn(authorization: string): string | undefined {
+  const isShort = authorization.length <= TOKEN_LENGTH_MAX;
+  return isShort ? keyspaceOfToken(tokenIn(authorization) ?? '') : undefined;
 }
 
 function hostOf(headers: Headers): string | undefined {

@@ -14,6 +14,8 @@ import {
   rawResponse,
 } from '../../../server/routes/route.ts';
 import { ETCD_VERSION } from '../api/cluster-calls.ts';
+import { identityOf } from '../auth/tenant-credentials.ts';
+import type { AuthCopies } from '../client/auth-copies.ts';
 import type { KeyspaceView, LeaderMonitor } from '../client/leader-monitor.ts';
 import { EtcdError } from '../etcd-error.ts';
 import { etcdMetricsOf } from './etcd-metrics.ts';
@@ -23,6 +25,7 @@ export interface ProbeOptions extends Pick<HealthOptions, 'metricsText'> {
   readonly admin: Pick<AdminService, 'health'>;
   readonly opener: CallOpener;
   readonly leaders: LeaderMonitor;
+  readonly auth: AuthCopies;
 }
 
 const NO_LEADER = 'RAFT NO LEADER';
@@ -94,7 +97,7 @@ async function healthOf(
 /** A tenant gets the metrics of its keyspace, but not those of the node, which all share. */
 async function metrics(
   { socket, headers, context }: RouteRequest,
-  { opener, leaders, metricsText }: ProbeOptions,
+  { opener, leaders, auth, metricsText }: ProbeOptions,
 ): Promise<RouteResponse> {
   const credential = must(context.credential, 'A request has no credential');
   const isForEtcd = opener.isForEtcd(socket, headers);
@@ -102,6 +105,11 @@ async function metrics(
   if (keyspace === undefined || !credential.mayUseKeyspace(keyspace))
     credential.authorize('monitor', 'GET /metrics');
   const view = keyspace === undefined ? undefined : await viewOf(keyspace, leaders);
+  if (keyspace !== undefined && view !== undefined && identityOf(credential) !== undefined) {
+    // A newer copy of the keyspace's users may no longer admit its own user.
+    await auth.at(keyspace, view.authTag);
+    credential.authorize('authenticated', 'GET /metrics');
+  }
   const node = credential.allows('monitor') ? await metricsText() : undefined;
   const body = (view === undefined ? '' : etcdMetricsOf(view)) + (node?.body ?? '');
   return rawResponse(body, { 'content-type': node?.contentType ?? METRICS_TYPE });

@@ -14,6 +14,12 @@ import { START_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 
 export type Action = KeyspaceCommand['action'];
 
+/** On whose behalf a command runs. */
+export type Issuer = Readonly<Pick<KeyspaceCommand, 'authTag' | 'user'>>;
+
+/** The cluster and its users need no permission of the keyspace. */
+export const CLUSTER: Issuer = { authTag: undefined, user: '' };
+
 /** The first byte of a keyspace command. Those of the core and of native shards start with 1. */
 const MARK = Uint8Array.of(2);
 
@@ -25,8 +31,12 @@ export const SESSION_FAILURES = {
 } as const;
 
 /** The command as a routing node sends it. The leader sets the other fields. */
-export function toCommand(action: Action, session: KeyspaceCommand['session']): KeyspaceCommand {
-  return { session, timestamp: undefined, action, isSliced: false, isExempt: false };
+export function toCommand(
+  action: Action,
+  session: KeyspaceCommand['session'],
+  { authTag, user }: Issuer = CLUSTER,
+): KeyspaceCommand {
+  return { session, timestamp: undefined, action, isSliced: false, isExempt: false, authTag, user };
 }
 
 export function toResult(outcome: KeyspaceOutcome): KeyspaceResponse['result'] {
@@ -51,6 +61,7 @@ export function decodeKeyspaceCommand(bytes: Uint8Array): KeyspaceCommand | unde
 
 export function needsTime({ case: type, value }: Action): boolean {
   if (type === 'configure') return value.readOnly === false;
+  if (type === 'openWithAuth') return true;
   return type === 'grant' || type === 'renew' || type === 'expire' || type === 'open';
 }
 
@@ -68,6 +79,7 @@ function isWithinLimits({ session, timestamp = 0, action }: KeyspaceCommand): bo
   if (timestamp > START_MAX) return false;
   if (action.case === 'create' || action.case === 'replace')
     return action.value.revision <= START_MAX;
+  if (action.case === 'openWithAuth') return (action.value.auth?.revision ?? 0) <= START_MAX;
   if (action.case === 'skipTo') return action.value <= START_MAX;
   if (action.case === 'grant') return action.value.ttlSeconds <= TTL_SECONDS_MAX;
   if (action.case === 'amend') {

@@ -1,7 +1,9 @@
 // What a command adds to the index. A command adds data if, and only if, it adds to the index.
 
+import { KeyspaceAuthChange } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { EtcdError } from '../etcd-error.ts';
-import { INDEX_ENTRY_BYTES } from '../etcd-limits.ts';
+import { AUTH_MEMORY_PER_BYTE, INDEX_ENTRY_BYTES } from '../etcd-limits.ts';
+import { isGrowing } from './auth/change-auth.ts';
 import type { Action } from './commands.ts';
 import { decodeTransaction, type Transaction } from './transaction.ts';
 
@@ -10,6 +12,9 @@ export function indexGrowthOf(action: Action): number {
   switch (action.case) {
     case 'grant':
       return INDEX_ENTRY_BYTES;
+    case 'auth':
+      if (!isGrowing(action.value)) return 0;
+      return KeyspaceAuthChange.encode(action.value).length * AUTH_MEMORY_PER_BYTE;
     case 'amend':
     case 'load': {
       const { leases, kvs } = action.value;

@@ -23,7 +23,9 @@ import {
   KeyspaceState,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { StateReader } from '../../../core/shard/model/state-machine.ts';
+import { openRecord } from '../../../core/storage/checksum.ts';
 import { etcdError } from '../etcd-error.ts';
+import { AuthState } from './auth/auth-state.ts';
 import { Content } from './content.ts';
 import type { Records } from './records.ts';
 
@@ -33,6 +35,7 @@ export class Lifecycle {
   content: Content;
   /** It exists as long as `state.spare`. */
   spare: Content | undefined;
+  auth = AuthState.NONE;
 
   /** The contents are empty until `load`. */
   constructor(records: Records, state = KeyspaceState.decode(EMPTY)) {
@@ -44,8 +47,18 @@ export class Lifecycle {
 
   async load(reader: StateReader): Promise<void> {
     const { state, content, spare } = this;
+    const authKey = this.records.authKey();
+    const stored = reader.get(authKey);
+    if (stored !== undefined) this.auth = new AuthState(openRecord(authKey, stored).payload);
     await content.load(reader, state);
     if (state.spare !== undefined) await spare?.load(reader, state.spare);
+  }
+
+  setAuth(auth: AuthState): void {
+    if (auth.tag === this.auth.tag) return;
+    this.auth = auth;
+    if (auth.tag === 0) this.records.delete(this.records.authKey());
+    else this.records.put(this.records.authKey(), auth.bytes);
   }
 
   /** Throws EtcdError unless the keyspace is closed, and loading from this source. */
@@ -142,6 +155,7 @@ export class Lifecycle {
   beginDeletion(): void {
     if (this.state.phase === KeyspacePhase.UNSPECIFIED) throw etcdError('keyspaceNotFound');
     this.state.phase = KeyspacePhase.DELETING;
+    this.setAuth(AuthState.NONE);
     this.discardReplacement();
   }
 

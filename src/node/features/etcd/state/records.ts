@@ -21,6 +21,7 @@ export const CHANGE = 0x68;
 export const LEASE = 0x6c;
 export const VALUE = 0x76;
 
+const AUTH = 0x61;
 const GENERATION = 0x77;
 const RECORD_VERSION = 1;
 /** The approximate memory of a buffered write, without its key and record. */
@@ -61,6 +62,11 @@ export class Records {
     const key = this.#key(LEASE, 8);
     key.writeBigInt64BE(id, key.length - 8);
     return key;
+  }
+
+  /** Only generation 0 has this record, which outlasts a replacement. */
+  authKey(): Uint8Array {
+    return this.#key(AUTH, 0);
   }
 
   range(kind: number): KeyRange {

@@ -109,7 +109,7 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
       const { machine, isLeader } = replica;
       const account = this.#accounts.get(this.#visit(replica));
       if (account === undefined || !isLeader || !machine.isOpen) continue;
-      const shares = machine.sharesOf(machine.revisions.charged);
+      const shares = machine.sharesOf(machine.charged);
       account.fullness = { shares, limits: this.#reachedLimits(replica) };
     }
   }

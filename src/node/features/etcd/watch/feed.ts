@@ -23,6 +23,7 @@ export interface FeedOptions {
   readonly keyspace: string;
   /** The feed starts after its revision. */
   readonly header: ResponseHeader;
+  readonly authTag: number;
   /** The limit on the size of the events that the feed keeps. */
   readonly bytesMax: () => number;
 }
@@ -44,6 +45,8 @@ export class Feed {
   /** Its revision never decreases. */
   header: ResponseHeader;
   firstRevision: number;
+  /** Identifies the users and roles at the revision of `header`, or later ones. */
+  authTag: number;
   isLeaderless = false;
   /** Ends the watches, for example because the keyspace was deleted. */
   failure: unknown;
@@ -59,6 +62,7 @@ export class Feed {
   constructor(options: FeedOptions) {
     this.#options = options;
     this.header = options.header;
+    this.authTag = options.authTag;
     this.firstRevision = options.header.revision + 1;
   }
 
@@ -118,7 +122,9 @@ export class Feed {
     }
   }
 
-  #add({ header, value: { events, next, compacted } }: Reply<KeyspaceHistoryPage>): void {
+  #add({ header, value, authTag }: Reply<KeyspaceHistoryPage>): void {
+    const { events, next, compacted } = value;
+    this.authTag = authTag;
     if (compacted > 0 || next?.subRevision !== 0) {
       // The next revision is trimmed or exceeds a page. Skip it: each watch then asks the leader.
       this.header = compacted > 0 ? header : { ...header, revision: this.header.revision + 1 };

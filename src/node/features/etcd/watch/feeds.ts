@@ -4,9 +4,9 @@
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
-import type { ResponseHeader, WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { FairQueue } from '../client/fair-queue.ts';
-import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
+import type { KeyspaceContext, KeyspaceRouter, Reply } from '../client/keyspace-router.ts';
 import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import { etcdError } from '../etcd-error.ts';
 import { HELD_BYTES_MAX } from '../etcd-limits.ts';
@@ -63,11 +63,11 @@ export class Feeds {
   }
 
   /** A new feed starts after the revision of `header`, which must be recent. */
-  join(keyspace: string, header: ResponseHeader, listener: () => void): Feed {
+  join(keyspace: string, { header, authTag }: Reply<unknown>, listener: () => void): Feed {
     let feed = this.#feeds.get(keyspace);
     if (feed === undefined || feed.failure !== undefined) {
       const bytesMax = (): number => Math.min(FEED_BYTES_MAX, FEEDS_BYTES / this.#feeds.size);
-      feed = new Feed({ ...this.#options, keyspace, header, bytesMax });
+      feed = new Feed({ ...this.#options, keyspace, header, authTag, bytesMax });
       this.#feeds.set(keyspace, feed);
       feed.start();
     }

@@ -10,6 +10,17 @@ import type { MessageReader } from '../../../protobuf/message-reader.ts';
 import type { MessageWriter } from '../../../protobuf/message-writer.ts';
 import type { ProtoFile } from '../../../protobuf/service.ts';
 import {
+  AUTH_PROTO,
+  type Role,
+  type RoleInit,
+  type User,
+  type UserInit,
+  readRole,
+  readUser,
+  writeRole,
+  writeUser,
+} from '../../etcd/auth_pb.ts';
+import {
   type Event,
   type EventInit,
   type KeyValue,
@@ -21,6 +32,14 @@ import {
   writeKeyValue,
 } from '../../etcd/mvcc_pb.ts';
 import {
+  type AuthRoleGrantPermissionRequest,
+  type AuthRoleGrantPermissionRequestInit,
+  type AuthRoleRevokePermissionRequest,
+  type AuthRoleRevokePermissionRequestInit,
+  type AuthUserGrantRoleRequest,
+  type AuthUserGrantRoleRequestInit,
+  type AuthUserRevokeRoleRequest,
+  type AuthUserRevokeRoleRequestInit,
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveRequestInit,
   type LeaseTimeToLiveResponse,
@@ -32,11 +51,19 @@ import {
   type ResponseHeaderInit,
   type WatchCreateRequest,
   type WatchCreateRequestInit,
+  readAuthRoleGrantPermissionRequest,
+  readAuthRoleRevokePermissionRequest,
+  readAuthUserGrantRoleRequest,
+  readAuthUserRevokeRoleRequest,
   readLeaseTimeToLiveRequest,
   readLeaseTimeToLiveResponse,
   readRangeRequest,
   readResponseHeader,
   readWatchCreateRequest,
+  writeAuthRoleGrantPermissionRequest,
+  writeAuthRoleRevokePermissionRequest,
+  writeAuthUserGrantRoleRequest,
+  writeAuthUserRevokeRoleRequest,
   writeLeaseTimeToLiveRequest,
   writeLeaseTimeToLiveResponse,
   writeRangeRequest,
@@ -83,7 +110,11 @@ export interface KeyspaceRequest {
     | { case: 'group'; value: KeyspaceWriteGroup }
     /** It needs cluster version 16. */
     | { case: 'loaded'; value: KeyspaceLoadedRange }
+    /** Reads the KeyspaceAuth, unless it has this tag. */
+    | { case: 'auth'; value: number }
     | { case: undefined; value?: undefined };
+  /** As in KeyspaceCommand, for a read. The caller compares the `auth_tag` of the response. */
+  user: string;
 }
 
 export interface KeyspaceRequestInit {
@@ -99,8 +130,10 @@ export interface KeyspaceRequestInit {
     | { readonly case: 'split'; readonly value: boolean }
     | { readonly case: 'group'; readonly value: KeyspaceWriteGroupInit }
     | { readonly case: 'loaded'; readonly value: KeyspaceLoadedRangeInit }
+    | { readonly case: 'auth'; readonly value: number }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
+  readonly user?: string | undefined;
 }
 
 export const KeyspaceRequest: MessageCodec<KeyspaceRequestInit, KeyspaceRequest> = messageCodec(
@@ -109,6 +142,7 @@ export const KeyspaceRequest: MessageCodec<KeyspaceRequestInit, KeyspaceRequest>
 );
 
 export function writeKeyspaceRequest(writer: MessageWriter, message: KeyspaceRequestInit): void {
+  writer.string(22, message.user);
   switch (message.call?.case) {
     case 'command':
       writer.message(2, message.call.value, writeKeyspaceCommand);
@@ -140,6 +174,9 @@ export function writeKeyspaceRequest(writer: MessageWriter, message: KeyspaceReq
     case 'loaded':
       writer.message(20, message.call.value, writeKeyspaceLoadedRange);
       break;
+    case 'auth':
+      writer.presentUint64(21, message.call.value);
+      break;
   }
   writer.string(1, message.name);
 }
@@ -147,7 +184,7 @@ export function writeKeyspaceRequest(writer: MessageWriter, message: KeyspaceReq
 export function readKeyspaceRequest(
   reader: MessageReader,
   end: number,
-  message: KeyspaceRequest = { name: '', call: { case: undefined } },
+  message: KeyspaceRequest = { name: '', call: { case: undefined }, user: '' },
 ): KeyspaceRequest {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -226,6 +263,12 @@ export function readKeyspaceRequest(
           ),
         };
         break;
+      case 21:
+        message.call = { case: 'auth', value: reader.uint64() };
+        break;
+      case 22:
+        message.user = reader.string();
+        break;
       default:
         reader.skip();
     }
@@ -248,7 +291,11 @@ export interface KeyspaceResponse {
     /** Eight bytes each, big-endian, in the order of their deadlines. */
     | { case: 'leaseIds'; value: Uint8Array }
     | { case: 'outcomes'; value: KeyspaceOutcomes }
+    /** Empty if the caller has it already. */
+    | { case: 'auth'; value: Uint8Array }
     | { case: undefined; value?: undefined };
+  /** Identifies the KeyspaceAuth that the replica had at the end of the call. */
+  authTag: number;
 }
 
 export interface KeyspaceResponseInit {
@@ -264,8 +311,10 @@ export interface KeyspaceResponseInit {
     | { readonly case: 'description'; readonly value: KeyspaceDescriptionInit }
     | { readonly case: 'leaseIds'; readonly value: Uint8Array }
     | { readonly case: 'outcomes'; readonly value: KeyspaceOutcomesInit }
+    | { readonly case: 'auth'; readonly value: Uint8Array }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
+  readonly authTag?: number | undefined;
 }
 
 export const KeyspaceResponse: MessageCodec<KeyspaceResponseInit, KeyspaceResponse> = messageCodec(
@@ -274,6 +323,7 @@ export const KeyspaceResponse: MessageCodec<KeyspaceResponseInit, KeyspaceRespon
 );
 
 export function writeKeyspaceResponse(writer: MessageWriter, message: KeyspaceResponseInit): void {
+  writer.uint64(14, message.authTag);
   switch (message.result?.case) {
     case 'failure':
       writer.presentString(3, message.result.value);
@@ -302,6 +352,9 @@ export function writeKeyspaceResponse(writer: MessageWriter, message: KeyspaceRe
     case 'outcomes':
       writer.message(12, message.result.value, writeKeyspaceOutcomes);
       break;
+    case 'auth':
+      writer.presentBytes(13, message.result.value);
+      break;
   }
   writer.uint64(2, message.sizeBytes);
   writer.message(1, message.header, writeResponseHeader);
@@ -310,7 +363,12 @@ export function writeKeyspaceResponse(writer: MessageWriter, message: KeyspaceRe
 export function readKeyspaceResponse(
   reader: MessageReader,
   end: number,
-  message: KeyspaceResponse = { header: undefined, sizeBytes: 0, result: { case: undefined } },
+  message: KeyspaceResponse = {
+    header: undefined,
+    sizeBytes: 0,
+    result: { case: undefined },
+    authTag: 0,
+  },
 ): KeyspaceResponse {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -396,6 +454,12 @@ export function readKeyspaceResponse(
           ),
         };
         break;
+      case 13:
+        message.result = { case: 'auth', value: reader.bytes() };
+        break;
+      case 14:
+        message.authTag = reader.uint64();
+        break;
       default:
         reader.skip();
     }
@@ -446,11 +510,16 @@ export interface KeyspaceWrite {
   session: Session | undefined;
   /** A TxnRequest. */
   txn: Uint8Array;
+  /** As in KeyspaceCommand. */
+  authTag: number | undefined;
+  user: string;
 }
 
 export interface KeyspaceWriteInit {
   readonly session?: SessionInit | undefined;
   readonly txn?: Uint8Array | undefined;
+  readonly authTag?: number | undefined;
+  readonly user?: string | undefined;
 }
 
 export const KeyspaceWrite: MessageCodec<KeyspaceWriteInit, KeyspaceWrite> = messageCodec(
@@ -459,6 +528,8 @@ export const KeyspaceWrite: MessageCodec<KeyspaceWriteInit, KeyspaceWrite> = mes
 );
 
 export function writeKeyspaceWrite(writer: MessageWriter, message: KeyspaceWriteInit): void {
+  writer.string(4, message.user);
+  if (message.authTag !== undefined) writer.presentUint64(3, message.authTag);
   writer.bytes(2, message.txn);
   writer.message(1, message.session, writeSession);
 }
@@ -466,7 +537,7 @@ export function writeKeyspaceWrite(writer: MessageWriter, message: KeyspaceWrite
 export function readKeyspaceWrite(
   reader: MessageReader,
   end: number,
-  message: KeyspaceWrite = { session: undefined, txn: EMPTY },
+  message: KeyspaceWrite = { session: undefined, txn: EMPTY, authTag: undefined, user: '' },
 ): KeyspaceWrite {
   while (reader.isBefore(end)) {
     switch (reader.field()) {
@@ -475,6 +546,12 @@ export function readKeyspaceWrite(
         break;
       case 2:
         message.txn = reader.bytes();
+        break;
+      case 3:
+        message.authTag = reader.uint64();
+        break;
+      case 4:
+        message.user = reader.string();
         break;
       default:
         reader.skip();
@@ -926,6 +1003,8 @@ export interface KeyspaceDescription {
   /** Those of `state.spare`. */
   spareKeys: number;
   spareLeases: number;
+  /** Absent if the keyspace never had users, roles or client authorities. */
+  auth: KeyspaceAuthSummary | undefined;
 }
 
 export interface KeyspaceDescriptionInit {
@@ -944,6 +1023,7 @@ export interface KeyspaceDescriptionInit {
   readonly indexBytes?: number | undefined;
   readonly spareKeys?: number | undefined;
   readonly spareLeases?: number | undefined;
+  readonly auth?: KeyspaceAuthSummaryInit | undefined;
 }
 
 export const KeyspaceDescription: MessageCodec<KeyspaceDescriptionInit, KeyspaceDescription> =
@@ -956,6 +1036,7 @@ export function writeKeyspaceDescription(
   writer: MessageWriter,
   message: KeyspaceDescriptionInit,
 ): void {
+  writer.message(20, message.auth, writeKeyspaceAuthSummary);
   writer.uint64(19, message.spareLeases);
   writer.uint64(18, message.spareKeys);
   if (message.indexBytes !== undefined) writer.presentUint64(17, message.indexBytes);
@@ -992,6 +1073,7 @@ export function readKeyspaceDescription(
     indexBytes: undefined,
     spareKeys: 0,
     spareLeases: 0,
+    auth: undefined,
   },
 ): KeyspaceDescription {
   while (reader.isBefore(end)) {
@@ -1040,6 +1122,66 @@ export function readKeyspaceDescription(
         break;
       case 19:
         message.spareLeases = reader.uint64();
+        break;
+      case 20:
+        message.auth = readKeyspaceAuthSummary(reader, reader.end(), message.auth);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+export interface KeyspaceAuthSummary {
+  enabled: boolean;
+  users: number;
+  roles: number;
+  /** Their SHA-256 fingerprints. */
+  clientAuthorities: string[];
+}
+
+export interface KeyspaceAuthSummaryInit {
+  readonly enabled?: boolean | undefined;
+  readonly users?: number | undefined;
+  readonly roles?: number | undefined;
+  readonly clientAuthorities?: readonly string[] | undefined;
+}
+
+export const KeyspaceAuthSummary: MessageCodec<KeyspaceAuthSummaryInit, KeyspaceAuthSummary> =
+  messageCodec('matrixkv.v1.KeyspaceAuthSummary', {
+    write: writeKeyspaceAuthSummary,
+    read: readKeyspaceAuthSummary,
+  });
+
+export function writeKeyspaceAuthSummary(
+  writer: MessageWriter,
+  message: KeyspaceAuthSummaryInit,
+): void {
+  writer.stringList(4, message.clientAuthorities);
+  writer.uint32(3, message.roles);
+  writer.uint32(2, message.users);
+  writer.bool(1, message.enabled);
+}
+
+export function readKeyspaceAuthSummary(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceAuthSummary = { enabled: false, users: 0, roles: 0, clientAuthorities: [] },
+): KeyspaceAuthSummary {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.enabled = reader.bool();
+        break;
+      case 2:
+        message.users = reader.uint32();
+        break;
+      case 3:
+        message.roles = reader.uint32();
+        break;
+      case 4:
+        reader.stringList(message.clientAuthorities);
         break;
       default:
         reader.skip();
@@ -1203,6 +1345,9 @@ export interface KeyspaceCommand {
     | { case: 'amend'; value: KeyspaceAmendment }
     /** Retires the shard, if it is vacant at this revision. It needs cluster version 16. */
     | { case: 'retire'; value: number }
+    /** It needs cluster version 17, like the next one. */
+    | { case: 'auth'; value: KeyspaceAuthChange }
+    | { case: 'openWithAuth'; value: KeyspaceOpening }
     | { case: undefined; value?: undefined };
   /**
    * Set from cluster version 12 on, when every replica can apply a command in slices. A delete may
@@ -1214,6 +1359,13 @@ export interface KeyspaceCommand {
    * version 14.
    */
   isExempt: boolean;
+  /**
+   * Identifies the KeyspaceAuth by which a node has authenticated the caller. Under another one,
+   * the command fails. Absent for the cluster's own commands, and for those of its users.
+   */
+  authTag: number | undefined;
+  /** The user of the keyspace whose permissions apply. Empty if everything is allowed. */
+  user: string;
 }
 
 export interface KeyspaceCommandInit {
@@ -1239,10 +1391,14 @@ export interface KeyspaceCommandInit {
     | { readonly case: 'purgeSpare'; readonly value: KeyspaceLeasesInit }
     | { readonly case: 'amend'; readonly value: KeyspaceAmendmentInit }
     | { readonly case: 'retire'; readonly value: number }
+    | { readonly case: 'auth'; readonly value: KeyspaceAuthChangeInit }
+    | { readonly case: 'openWithAuth'; readonly value: KeyspaceOpeningInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly isSliced?: boolean | undefined;
   readonly isExempt?: boolean | undefined;
+  readonly authTag?: number | undefined;
+  readonly user?: string | undefined;
 }
 
 export const KeyspaceCommand: MessageCodec<KeyspaceCommandInit, KeyspaceCommand> = messageCodec(
@@ -1251,6 +1407,8 @@ export const KeyspaceCommand: MessageCodec<KeyspaceCommandInit, KeyspaceCommand>
 );
 
 export function writeKeyspaceCommand(writer: MessageWriter, message: KeyspaceCommandInit): void {
+  writer.string(28, message.user);
+  if (message.authTag !== undefined) writer.presentUint64(27, message.authTag);
   writer.bool(20, message.isExempt);
   writer.bool(16, message.isSliced);
   switch (message.action?.case) {
@@ -1311,6 +1469,12 @@ export function writeKeyspaceCommand(writer: MessageWriter, message: KeyspaceCom
     case 'retire':
       writer.presentUint64(24, message.action.value);
       break;
+    case 'auth':
+      writer.message(25, message.action.value, writeKeyspaceAuthChange);
+      break;
+    case 'openWithAuth':
+      writer.message(26, message.action.value, writeKeyspaceOpening);
+      break;
   }
   if (message.timestamp !== undefined) writer.presentUint64(2, message.timestamp);
   writer.message(1, message.session, writeSession);
@@ -1325,6 +1489,8 @@ export function readKeyspaceCommand(
     action: { case: undefined },
     isSliced: false,
     isExempt: false,
+    authTag: undefined,
+    user: '',
   },
 ): KeyspaceCommand {
   while (reader.isBefore(end)) {
@@ -1455,11 +1621,37 @@ export function readKeyspaceCommand(
       case 24:
         message.action = { case: 'retire', value: reader.uint64() };
         break;
+      case 25:
+        message.action = {
+          case: 'auth',
+          value: readKeyspaceAuthChange(
+            reader,
+            reader.end(),
+            message.action.case === 'auth' ? message.action.value : undefined,
+          ),
+        };
+        break;
+      case 26:
+        message.action = {
+          case: 'openWithAuth',
+          value: readKeyspaceOpening(
+            reader,
+            reader.end(),
+            message.action.case === 'openWithAuth' ? message.action.value : undefined,
+          ),
+        };
+        break;
       case 16:
         message.isSliced = reader.bool();
         break;
       case 20:
         message.isExempt = reader.bool();
+        break;
+      case 27:
+        message.authTag = reader.uint64();
+        break;
+      case 28:
+        message.user = reader.string();
         break;
       default:
         reader.skip();
@@ -1756,7 +1948,357 @@ export function readKeyspaceAmendment(
   return message;
 }
 
-/** The messages below are also stored as records. */
+export interface KeyspaceAuthChange {
+  /** Random. It applies if the change enables authentication. */ tokenKey: Uint8Array;
+  change:
+    | { case: 'enable'; value: boolean }
+    | { case: 'disable'; value: boolean }
+    | { case: 'addUser'; value: User }
+    | { case: 'deleteUser'; value: string }
+    | { case: 'setPassword'; value: User }
+    | { case: 'grantRole'; value: AuthUserGrantRoleRequest }
+    | { case: 'revokeRole'; value: AuthUserRevokeRoleRequest }
+    | { case: 'addRole'; value: string }
+    | { case: 'deleteRole'; value: string }
+    | { case: 'grantPermission'; value: AuthRoleGrantPermissionRequest }
+    | { case: 'revokePermission'; value: AuthRoleRevokePermissionRequest }
+    | { case: 'configure'; value: KeyspaceAuthSettings }
+    | { case: undefined; value?: undefined };
+}
+
+export interface KeyspaceAuthChangeInit {
+  readonly tokenKey?: Uint8Array | undefined;
+  readonly change?:
+    | { readonly case: 'enable'; readonly value: boolean }
+    | { readonly case: 'disable'; readonly value: boolean }
+    | { readonly case: 'addUser'; readonly value: UserInit }
+    | { readonly case: 'deleteUser'; readonly value: string }
+    | { readonly case: 'setPassword'; readonly value: UserInit }
+    | { readonly case: 'grantRole'; readonly value: AuthUserGrantRoleRequestInit }
+    | { readonly case: 'revokeRole'; readonly value: AuthUserRevokeRoleRequestInit }
+    | { readonly case: 'addRole'; readonly value: string }
+    | { readonly case: 'deleteRole'; readonly value: string }
+    | { readonly case: 'grantPermission'; readonly value: AuthRoleGrantPermissionRequestInit }
+    | { readonly case: 'revokePermission'; readonly value: AuthRoleRevokePermissionRequestInit }
+    | { readonly case: 'configure'; readonly value: KeyspaceAuthSettingsInit }
+    | { readonly case: undefined; readonly value?: undefined }
+    | undefined;
+}
+
+export const KeyspaceAuthChange: MessageCodec<KeyspaceAuthChangeInit, KeyspaceAuthChange> =
+  messageCodec('matrixkv.v1.KeyspaceAuthChange', {
+    write: writeKeyspaceAuthChange,
+    read: readKeyspaceAuthChange,
+  });
+
+export function writeKeyspaceAuthChange(
+  writer: MessageWriter,
+  message: KeyspaceAuthChangeInit,
+): void {
+  switch (message.change?.case) {
+    case 'enable':
+      writer.presentBool(2, message.change.value);
+      break;
+    case 'disable':
+      writer.presentBool(3, message.change.value);
+      break;
+    case 'addUser':
+      writer.message(4, message.change.value, writeUser);
+      break;
+    case 'deleteUser':
+      writer.presentString(5, message.change.value);
+      break;
+    case 'setPassword':
+      writer.message(6, message.change.value, writeUser);
+      break;
+    case 'grantRole':
+      writer.message(7, message.change.value, writeAuthUserGrantRoleRequest);
+      break;
+    case 'revokeRole':
+      writer.message(8, message.change.value, writeAuthUserRevokeRoleRequest);
+      break;
+    case 'addRole':
+      writer.presentString(9, message.change.value);
+      break;
+    case 'deleteRole':
+      writer.presentString(10, message.change.value);
+      break;
+    case 'grantPermission':
+      writer.message(11, message.change.value, writeAuthRoleGrantPermissionRequest);
+      break;
+    case 'revokePermission':
+      writer.message(12, message.change.value, writeAuthRoleRevokePermissionRequest);
+      break;
+    case 'configure':
+      writer.message(13, message.change.value, writeKeyspaceAuthSettings);
+      break;
+  }
+  writer.bytes(1, message.tokenKey);
+}
+
+export function readKeyspaceAuthChange(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceAuthChange = { tokenKey: EMPTY, change: { case: undefined } },
+): KeyspaceAuthChange {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.tokenKey = reader.bytes();
+        break;
+      case 2:
+        message.change = { case: 'enable', value: reader.bool() };
+        break;
+      case 3:
+        message.change = { case: 'disable', value: reader.bool() };
+        break;
+      case 4:
+        message.change = {
+          case: 'addUser',
+          value: readUser(
+            reader,
+            reader.end(),
+            message.change.case === 'addUser' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 5:
+        message.change = { case: 'deleteUser', value: reader.string() };
+        break;
+      case 6:
+        message.change = {
+          case: 'setPassword',
+          value: readUser(
+            reader,
+            reader.end(),
+            message.change.case === 'setPassword' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 7:
+        message.change = {
+          case: 'grantRole',
+          value: readAuthUserGrantRoleRequest(
+            reader,
+            reader.end(),
+            message.change.case === 'grantRole' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 8:
+        message.change = {
+          case: 'revokeRole',
+          value: readAuthUserRevokeRoleRequest(
+            reader,
+            reader.end(),
+            message.change.case === 'revokeRole' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 9:
+        message.change = { case: 'addRole', value: reader.string() };
+        break;
+      case 10:
+        message.change = { case: 'deleteRole', value: reader.string() };
+        break;
+      case 11:
+        message.change = {
+          case: 'grantPermission',
+          value: readAuthRoleGrantPermissionRequest(
+            reader,
+            reader.end(),
+            message.change.case === 'grantPermission' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 12:
+        message.change = {
+          case: 'revokePermission',
+          value: readAuthRoleRevokePermissionRequest(
+            reader,
+            reader.end(),
+            message.change.case === 'revokePermission' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      case 13:
+        message.change = {
+          case: 'configure',
+          value: readKeyspaceAuthSettings(
+            reader,
+            reader.end(),
+            message.change.case === 'configure' ? message.change.value : undefined,
+          ),
+        };
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** What an administrator of the cluster sets. */
+export interface KeyspaceAuthSettings {
+  enabled: boolean | undefined;
+  clientAuthorities: string | undefined;
+}
+
+export interface KeyspaceAuthSettingsInit {
+  readonly enabled?: boolean | undefined;
+  readonly clientAuthorities?: string | undefined;
+}
+
+export const KeyspaceAuthSettings: MessageCodec<KeyspaceAuthSettingsInit, KeyspaceAuthSettings> =
+  messageCodec('matrixkv.v1.KeyspaceAuthSettings', {
+    write: writeKeyspaceAuthSettings,
+    read: readKeyspaceAuthSettings,
+  });
+
+export function writeKeyspaceAuthSettings(
+  writer: MessageWriter,
+  message: KeyspaceAuthSettingsInit,
+): void {
+  if (message.clientAuthorities !== undefined) writer.presentString(2, message.clientAuthorities);
+  if (message.enabled !== undefined) writer.presentBool(1, message.enabled);
+}
+
+export function readKeyspaceAuthSettings(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceAuthSettings = { enabled: undefined, clientAuthorities: undefined },
+): KeyspaceAuthSettings {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.enabled = reader.bool();
+        break;
+      case 2:
+        message.clientAuthorities = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** Like `open`. The users and roles apply from then on, unless the keyspace has its own. */
+export interface KeyspaceOpening {
+  source: string;
+  auth: KeyspaceAuth | undefined;
+}
+
+export interface KeyspaceOpeningInit {
+  readonly source?: string | undefined;
+  readonly auth?: KeyspaceAuthInit | undefined;
+}
+
+export const KeyspaceOpening: MessageCodec<KeyspaceOpeningInit, KeyspaceOpening> = messageCodec(
+  'matrixkv.v1.KeyspaceOpening',
+  { write: writeKeyspaceOpening, read: readKeyspaceOpening },
+);
+
+export function writeKeyspaceOpening(writer: MessageWriter, message: KeyspaceOpeningInit): void {
+  writer.message(2, message.auth, writeKeyspaceAuth);
+  writer.string(1, message.source);
+}
+
+export function readKeyspaceOpening(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceOpening = { source: '', auth: undefined },
+): KeyspaceOpening {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.source = reader.string();
+        break;
+      case 2:
+        message.auth = readKeyspaceAuth(reader, reader.end(), message.auth);
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
+/** The users and roles of a keyspace (ADR 0076). Backups and copies have the first four fields. */
+export interface KeyspaceAuth {
+  enabled: boolean;
+  /** Counts the changes, like etcd's auth revision, which is higher by one. */
+  revision: number;
+  users: User[];
+  roles: Role[];
+  /** Signs the tokens. Empty unless authentication is enabled. */
+  tokenKey: Uint8Array;
+  /** In PEM. */
+  clientAuthorities: string;
+}
+
+export interface KeyspaceAuthInit {
+  readonly enabled?: boolean | undefined;
+  readonly revision?: number | undefined;
+  readonly users?: readonly UserInit[] | undefined;
+  readonly roles?: readonly RoleInit[] | undefined;
+  readonly tokenKey?: Uint8Array | undefined;
+  readonly clientAuthorities?: string | undefined;
+}
+
+export const KeyspaceAuth: MessageCodec<KeyspaceAuthInit, KeyspaceAuth> = messageCodec(
+  'matrixkv.v1.KeyspaceAuth',
+  { write: writeKeyspaceAuth, read: readKeyspaceAuth },
+);
+
+export function writeKeyspaceAuth(writer: MessageWriter, message: KeyspaceAuthInit): void {
+  writer.string(6, message.clientAuthorities);
+  writer.bytes(5, message.tokenKey);
+  writer.messages(4, message.roles, writeRole);
+  writer.messages(3, message.users, writeUser);
+  writer.uint64(2, message.revision);
+  writer.bool(1, message.enabled);
+}
+
+export function readKeyspaceAuth(
+  reader: MessageReader,
+  end: number,
+  message: KeyspaceAuth = {
+    enabled: false,
+    revision: 0,
+    users: [],
+    roles: [],
+    tokenKey: EMPTY,
+    clientAuthorities: '',
+  },
+): KeyspaceAuth {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.enabled = reader.bool();
+        break;
+      case 2:
+        message.revision = reader.uint64();
+        break;
+      case 3:
+        message.users.push(readUser(reader, reader.end()));
+        break;
+      case 4:
+        message.roles.push(readRole(reader, reader.end()));
+        break;
+      case 5:
+        message.tokenKey = reader.bytes();
+        break;
+      case 6:
+        message.clientAuthorities = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 export interface KeyspaceState {
   phase: KeyspacePhase;
   /** The `cluster_id` in the headers of responses. */
@@ -2138,6 +2680,6 @@ export function readKeyspaceLease(
 
 export const KEYSPACE_PROTO: ProtoFile = {
   descriptor:
-    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvbXZjYy5wcm90bxoOZXRjZC9ycGMucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIvYDCg9LZXlzcGFjZVJlcXVlc3QSEgoEbmFtZRgBIAEoCVIEbmFtZRI4Cgdjb21tYW5kGAIgASgLMhwubWF0cml4a3YudjEuS2V5c3BhY2VDb21tYW5kSABSB2NvbW1hbmQSHAoIZXZhbHVhdGUYAyABKAxIAFIIZXZhbHVhdGUSMgoFcmFuZ2UYBCABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVJhbmdlSABSBXJhbmdlEjgKB2hpc3RvcnkYBSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlIAFIHaGlzdG9yeRI8CgVsZWFzZRgGIAEoCzIkLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXF1ZXN0SABSBWxlYXNlEhgKBmxlYXNlcxgHIAEoCEgAUgZsZWFzZXMSHAoIZGVzY3JpYmUYCCABKAhIAFIIZGVzY3JpYmUSFgoFc3BsaXQYCSABKAhIAFIFc3BsaXQSNwoFZ3JvdXAYDCABKAsyHy5tYXRyaXhrdi52MS5LZXlzcGFjZVdyaXRlR3JvdXBIAFIFZ3JvdXASOgoGbG9hZGVkGBQgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VMb2FkZWRSYW5nZUgAUgZsb2FkZWRCBgoEY2FsbCLVBAoQS2V5c3BhY2VSZXNwb25zZRI0CgZoZWFkZXIYASABKAsyHC5ldGNkc2VydmVycGIuUmVzcG9uc2VIZWFkZXJSBmhlYWRlchIdCgpzaXplX2J5dGVzGAIgASgEUglzaXplQnl0ZXMSGgoHZmFpbHVyZRgDIAEoCUgAUgdmYWlsdXJlEjgKB291dGNvbWUYBCABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVIAFIHb3V0Y29tZRI2CgVyYW5nZRgFIAEoCzIeLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VQYWdlSABSBXJhbmdlEjwKB2hpc3RvcnkYBiABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUhpc3RvcnlQYWdlSABSB2hpc3RvcnkSPQoFbGVhc2UYByABKAsyJS5ldGNkc2VydmVycGIuTGVhc2VUaW1lVG9MaXZlUmVzcG9uc2VIAFIFbGVhc2USNQoGbGVhc2VzGAggASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIGbGVhc2VzEkQKC2Rlc2NyaXB0aW9uGAkgASgLMiAubWF0cml4a3YudjEuS2V5c3BhY2VEZXNjcmlwdGlvbkgAUgtkZXNjcmlwdGlvbhIdCglsZWFzZV9pZHMYCiABKAxIAFIIbGVhc2VJZHMSOwoIb3V0Y29tZXMYDCABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZU91dGNvbWVzSABSCG91dGNvbWVzQggKBnJlc3VsdCJIChJLZXlzcGFjZVdyaXRlR3JvdXASMgoGd3JpdGVzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VXcml0ZVIGd3JpdGVzIlEKDUtleXNwYWNlV3JpdGUSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SEAoDdHhuGAIgASgMUgN0eG4iLgoQS2V5c3BhY2VPdXRjb21lcxIaCghvdXRjb21lcxgBIAMoDFIIb3V0Y29tZXMiUQoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SIQoMc3ViX3JldmlzaW9uGAIgASgEUgtzdWJSZXZpc2lvbiKXAgoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5EiEKDGlzX3Jlc3RhcnRlZBgFIAEoCFILaXNSZXN0YXJ0ZWQSFgoGcmVhZGVyGAYgASgEUgZyZWFkZXISJwoPbmVlZGVkX3JldmlzaW9uGAcgASgEUg5uZWVkZWRSZXZpc2lvbiJIChNLZXlzcGFjZUxvYWRlZFJhbmdlEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEhkKCGxhc3Rfa2V5GAIgASgMUgdsYXN0S2V5IsABChFLZXlzcGFjZVJhbmdlUGFnZRIiCgNrdnMYASADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cxIXCgdpc19sYXN0GAIgASgIUgZpc0xhc3QSFAoFY291bnQYAyABKARSBWNvdW50EhIKBG1vcmUYBCABKAhSBG1vcmUSHwoLdG90YWxfYnl0ZXMYBSABKARSCnRvdGFsQnl0ZXMSIwoNZW5jb2RlZF9ieXRlcxgGIAEoBFIMZW5jb2RlZEJ5dGVzIrkBCg9LZXlzcGFjZUhpc3RvcnkSMQoEZnJvbRgBIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SBGZyb20SIwoNbGFzdF9yZXZpc2lvbhgCIAEoBFIMbGFzdFJldmlzaW9uEjYKBXdhdGNoGAMgASgLMiAuZXRjZHNlcnZlcnBiLldhdGNoQ3JlYXRlUmVxdWVzdFIFd2F0Y2gSFgoGcmVhZGVyGAQgASgEUgZyZWFkZXIijQEKE0tleXNwYWNlSGlzdG9yeVBhZ2USJQoGZXZlbnRzGAEgAygLMg0ubXZjY3BiLkV2ZW50UgZldmVudHMSMQoEbmV4dBgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SBG5leHQSHAoJY29tcGFjdGVkGAMgASgEUgljb21wYWN0ZWQiRAoOS2V5c3BhY2VMZWFzZXMSMgoGbGVhc2VzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZVIGbGVhc2VzIv4DChNLZXlzcGFjZURlc2NyaXB0aW9uEhIKBG5hbWUYASABKAlSBG5hbWUSMAoFc3RhdGUYAiABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVN0YXRlUgVzdGF0ZRIdCgpzaXplX2J5dGVzGAMgASgEUglzaXplQnl0ZXMSHQoKbGl2ZV9ieXRlcxgEIAEoBFIJbGl2ZUJ5dGVzEhIKBGtleXMYBSABKARSBGtleXMSFgoGbGVhc2VzGAYgASgEUgZsZWFzZXMSGQoIc2hhcmRfaWQYByABKARSB3NoYXJkSWQSJgoPbGVhZGVyX3N0b3JlX2lkGAggASgEUg1sZWFkZXJTdG9yZUlkEiMKDWFwcGxpZWRfaW5kZXgYCSABKARSDGFwcGxpZWRJbmRleBIqChFsYXJnZXN0X3B1dF9ieXRlcxgKIAEoDVIPbGFyZ2VzdFB1dEJ5dGVzEhcKB2lzX2Z1bGwYDyABKAhSBmlzRnVsbBISCgRmdWxsGBAgAygJUgRmdWxsEiQKC2luZGV4X2J5dGVzGBEgASgESABSCmluZGV4Qnl0ZXOIAQESHQoKc3BhcmVfa2V5cxgSIAEoBFIJc3BhcmVLZXlzEiEKDHNwYXJlX2xlYXNlcxgTIAEoBFILc3BhcmVMZWFzZXNCDgoMX2luZGV4X2J5dGVzIhIKEEV0Y2RQb3J0c1JlcXVlc3QiVAoRRXRjZFBvcnRzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIrCgVwb3J0cxgCIAMoCzIVLm1hdHJpeGt2LnYxLkV0Y2RQb3J0UgVwb3J0cyJOCghFdGNkUG9ydBISCgRob3N0GAEgASgJUgRob3N0EhIKBHBvcnQYAiABKA1SBHBvcnQSGgoIa2V5c3BhY2UYAyABKAlSCGtleXNwYWNlIq8HCg9LZXlzcGFjZUNvbW1hbmQSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SIQoJdGltZXN0YW1wGAIgASgESAFSCXRpbWVzdGFtcIgBARISCgN0eG4YAyABKAxIAFIDdHhuEhoKB2NvbXBhY3QYBCABKANIAFIHY29tcGFjdBIyCgVncmFudBgFIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VIAFIFZ3JhbnQSGgoFcmVuZXcYBiABKANCAjABSABSBXJlbmV3EhwKBnJldm9rZRgHIAEoA0ICMAFIAFIGcmV2b2tlEjUKBmV4cGlyZRgIIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBmV4cGlyZRIUCgR0cmltGAkgASgESABSBHRyaW0SNAoGY3JlYXRlGAogASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZUgAUgZjcmVhdGUSPQoJY29uZmlndXJlGAsgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VTZXR0aW5nc0gAUgljb25maWd1cmUSLwoEbG9hZBgMIAEoCzIZLm1hdHJpeGt2LnYxLktleXNwYWNlTG9hZEgAUgRsb2FkEhQKBG9wZW4YDSABKAlIAFIEb3BlbhIYCgZkZWxldGUYDiABKAhIAFIGZGVsZXRlEjMKBXB1cmdlGA8gASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIFcHVyZ2USGQoHc2tpcF90bxgRIAEoBEgAUgZza2lwVG8SGgoHZGlzY2FyZBgSIAEoCUgAUgdkaXNjYXJkEjgKB3JlcGxhY2UYFSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZVJlcGxhY2VIAFIHcmVwbGFjZRI+CgtwdXJnZV9zcGFyZRgWIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSCnB1cmdlU3BhcmUSNgoFYW1lbmQYFyABKAsyHi5tYXRyaXhrdi52MS5LZXlzcGFjZUFtZW5kbWVudEgAUgVhbWVuZBIYCgZyZXRpcmUYGCABKARIAFIGcmV0aXJlEhsKCWlzX3NsaWNlZBgQIAEoCFIIaXNTbGljZWQSGwoJaXNfZXhlbXB0GBQgASgIUghpc0V4ZW1wdEIICgZhY3Rpb25CDAoKX3RpbWVzdGFtcCKeAQoPS2V5c3BhY2VPdXRjb21lEhgKB2ZhaWx1cmUYASABKAlSB2ZhaWx1cmUSGgoIcmV2aXNpb24YAiABKARSCHJldmlzaW9uEhoKCGJyYW5jaGVzGAMgAygIUghicmFuY2hlcxIYCgdjaGFuZ2VzGAQgAygEUgdjaGFuZ2VzEh8KC3R0bF9zZWNvbmRzGAUgASgEUgp0dGxTZWNvbmRzIq0CChBLZXlzcGFjZVNldHRpbmdzEiQKC3F1b3RhX2J5dGVzGAEgASgESABSCnF1b3RhQnl0ZXOIAQESJgoMcmV0ZW50aW9uX21zGAIgASgESAFSC3JldGVudGlvbk1ziAEBEi8KEW1heF9yZXF1ZXN0X2J5dGVzGAMgASgNSAJSD21heFJlcXVlc3RCeXRlc4gBARIjCgttYXhfdHhuX29wcxgEIAEoDUgDUgltYXhUeG5PcHOIAQESIAoJcmVhZF9vbmx5GAUgASgISARSCHJlYWRPbmx5iAEBQg4KDF9xdW90YV9ieXRlc0IPCg1fcmV0ZW50aW9uX21zQhQKEl9tYXhfcmVxdWVzdF9ieXRlc0IOCgxfbWF4X3R4bl9vcHNCDAoKX3JlYWRfb25seSKAAQoPS2V5c3BhY2VSZXBsYWNlEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhI5CghzZXR0aW5ncxgDIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlU2V0dGluZ3NSCHNldHRpbmdzIn4KDEtleXNwYWNlTG9hZBIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRIyCgZsZWFzZXMYAiADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMSIgoDa3ZzGAMgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMiuwEKEUtleXNwYWNlQW1lbmRtZW50EhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEjIKBmxlYXNlcxgCIAMoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VSBmxlYXNlcxIiCgNrdnMYAyADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cxIaCghzZXF1ZW5jZRgEIAEoBFIIc2VxdWVuY2USGgoIcmV2aXNpb24YBSABKARSCHJldmlzaW9uItAFCg1LZXlzcGFjZVN0YXRlEjAKBXBoYXNlGAEgASgOMhoubWF0cml4a3YudjEuS2V5c3BhY2VQaGFzZVIFcGhhc2USEgoCaWQYAiABKARCAjABUgJpZBIWCgZzb3VyY2UYAyABKAlSBnNvdXJjZRIfCgtxdW90YV9ieXRlcxgEIAEoBFIKcXVvdGFCeXRlcxIhCgxyZXRlbnRpb25fbXMYBSABKARSC3JldGVudGlvbk1zEhoKCHJldmlzaW9uGAYgASgEUghyZXZpc2lvbhIcCgljb21wYWN0ZWQYByABKARSCWNvbXBhY3RlZBIYCgd0cmltbWVkGAggASgEUgd0cmltbWVkEhYKBmxvYWRlZBgJIAEoBFIGbG9hZGVkEhsKCW9wZW5lZF9hdBgKIAEoBFIIb3BlbmVkQXQSIwoNc2Vzc2lvbl9mbG9vchgLIAEoDFIMc2Vzc2lvbkZsb29yEicKD3RyaW1tZWRfY2hhbmdlcxgMIAEoBFIOdHJpbW1lZENoYW5nZXMSKgoRbWF4X3JlcXVlc3RfYnl0ZXMYDSABKA1SD21heFJlcXVlc3RCeXRlcxIeCgttYXhfdHhuX29wcxgOIAEoDVIJbWF4VHhuT3BzEhsKCXJlYWRfb25seRgPIAEoCFIIcmVhZE9ubHkSHgoKZ2VuZXJhdGlvbhgQIAEoDVIKZ2VuZXJhdGlvbhInCg9sYXN0X2dlbmVyYXRpb24YESABKA1SDmxhc3RHZW5lcmF0aW9uEjAKBXNwYXJlGBIgASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTcGFyZVIFc3BhcmUSKQoQZGlzY2FyZGVkX3NvdXJjZRgTIAEoCVIPZGlzY2FyZGVkU291cmNlEhgKB2FtZW5kZWQYFCABKARSB2FtZW5kZWQSHQoKaXNfcmV0aXJlZBgVIAEoCFIJaXNSZXRpcmVkIvkBCg1LZXlzcGFjZVNwYXJlEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEjkKCHNldHRpbmdzGAIgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VTZXR0aW5nc1IIc2V0dGluZ3MSHgoKZ2VuZXJhdGlvbhgDIAEoDVIKZ2VuZXJhdGlvbhIaCghyZXZpc2lvbhgEIAEoBFIIcmV2aXNpb24SGAoHdHJpbW1lZBgFIAEoBFIHdHJpbW1lZBInCg90cmltbWVkX2NoYW5nZXMYBiABKARSDnRyaW1tZWRDaGFuZ2VzEhYKBmxvYWRlZBgHIAEoBFIGbG9hZGVkIqABCg5LZXlzcGFjZUNoYW5nZRIQCgNrZXkYASABKAxSA2tleRInCg9jcmVhdGVfcmV2aXNpb24YAiABKARSDmNyZWF0ZVJldmlzaW9uEhgKB3ZlcnNpb24YAyABKARSB3ZlcnNpb24SGAoFbGVhc2UYBCABKANCAjABUgVsZWFzZRIfCgt2YWx1ZV9ieXRlcxgFIAEoBFIKdmFsdWVCeXRlcyJgCg1LZXlzcGFjZUxlYXNlEhIKAmlkGAEgASgDQgIwAVICaWQSHwoLdHRsX3NlY29uZHMYAiABKARSCnR0bFNlY29uZHMSGgoIZGVhZGxpbmUYAyABKARSCGRlYWRsaW5lKoEBCg1LZXlzcGFjZVBoYXNlEh4KGktFWVNQQUNFX1BIQVNFX1VOU1BFQ0lGSUVEEAASGgoWS0VZU1BBQ0VfUEhBU0VfTE9BRElORxABEhcKE0tFWVNQQUNFX1BIQVNFX09QRU4QAhIbChdLRVlTUEFDRV9QSEFTRV9ERUxFVElORxADQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
-  imports: [MVCC_PROTO, RPC_PROTO, SHARD_PROTO],
+    'ChptYXRyaXhrdi92MS9rZXlzcGFjZS5wcm90bxILbWF0cml4a3YudjEaD2V0Y2QvYXV0aC5wcm90bxoPZXRjZC9tdmNjLnByb3RvGg5ldGNkL3JwYy5wcm90bxoXbWF0cml4a3YvdjEvc2hhcmQucHJvdG8ioAQKD0tleXNwYWNlUmVxdWVzdBISCgRuYW1lGAEgASgJUgRuYW1lEjgKB2NvbW1hbmQYAiABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZUNvbW1hbmRIAFIHY29tbWFuZBIcCghldmFsdWF0ZRgDIAEoDEgAUghldmFsdWF0ZRIyCgVyYW5nZRgEIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlUmFuZ2VIAFIFcmFuZ2USOAoHaGlzdG9yeRgFIAEoCzIcLm1hdHJpeGt2LnYxLktleXNwYWNlSGlzdG9yeUgAUgdoaXN0b3J5EjwKBWxlYXNlGAYgASgLMiQuZXRjZHNlcnZlcnBiLkxlYXNlVGltZVRvTGl2ZVJlcXVlc3RIAFIFbGVhc2USGAoGbGVhc2VzGAcgASgISABSBmxlYXNlcxIcCghkZXNjcmliZRgIIAEoCEgAUghkZXNjcmliZRIWCgVzcGxpdBgJIAEoCEgAUgVzcGxpdBI3CgVncm91cBgMIAEoCzIfLm1hdHJpeGt2LnYxLktleXNwYWNlV3JpdGVHcm91cEgAUgVncm91cBI6CgZsb2FkZWQYFCABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZUxvYWRlZFJhbmdlSABSBmxvYWRlZBIUCgRhdXRoGBUgASgESABSBGF1dGgSEgoEdXNlchgWIAEoCVIEdXNlckIGCgRjYWxsIoYFChBLZXlzcGFjZVJlc3BvbnNlEjQKBmhlYWRlchgBIAEoCzIcLmV0Y2RzZXJ2ZXJwYi5SZXNwb25zZUhlYWRlclIGaGVhZGVyEh0KCnNpemVfYnl0ZXMYAiABKARSCXNpemVCeXRlcxIaCgdmYWlsdXJlGAMgASgJSABSB2ZhaWx1cmUSOAoHb3V0Y29tZRgEIAEoCzIcLm1hdHJpeGt2LnYxLktleXNwYWNlT3V0Y29tZUgAUgdvdXRjb21lEjYKBXJhbmdlGAUgASgLMh4ubWF0cml4a3YudjEuS2V5c3BhY2VSYW5nZVBhZ2VIAFIFcmFuZ2USPAoHaGlzdG9yeRgGIAEoCzIgLm1hdHJpeGt2LnYxLktleXNwYWNlSGlzdG9yeVBhZ2VIAFIHaGlzdG9yeRI9CgVsZWFzZRgHIAEoCzIlLmV0Y2RzZXJ2ZXJwYi5MZWFzZVRpbWVUb0xpdmVSZXNwb25zZUgAUgVsZWFzZRI1CgZsZWFzZXMYCCABKAsyGy5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlc0gAUgZsZWFzZXMSRAoLZGVzY3JpcHRpb24YCSABKAsyIC5tYXRyaXhrdi52MS5LZXlzcGFjZURlc2NyaXB0aW9uSABSC2Rlc2NyaXB0aW9uEh0KCWxlYXNlX2lkcxgKIAEoDEgAUghsZWFzZUlkcxI7CghvdXRjb21lcxgMIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlT3V0Y29tZXNIAFIIb3V0Y29tZXMSFAoEYXV0aBgNIAEoDEgAUgRhdXRoEhkKCGF1dGhfdGFnGA4gASgEUgdhdXRoVGFnQggKBnJlc3VsdCJIChJLZXlzcGFjZVdyaXRlR3JvdXASMgoGd3JpdGVzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VXcml0ZVIGd3JpdGVzIpIBCg1LZXlzcGFjZVdyaXRlEi4KB3Nlc3Npb24YASABKAsyFC5tYXRyaXhrdi52MS5TZXNzaW9uUgdzZXNzaW9uEhAKA3R4bhgCIAEoDFIDdHhuEh4KCGF1dGhfdGFnGAMgASgESABSB2F1dGhUYWeIAQESEgoEdXNlchgEIAEoCVIEdXNlckILCglfYXV0aF90YWciLgoQS2V5c3BhY2VPdXRjb21lcxIaCghvdXRjb21lcxgBIAMoDFIIb3V0Y29tZXMiUQoQS2V5c3BhY2VQb3NpdGlvbhIaCghyZXZpc2lvbhgBIAEoBFIIcmV2aXNpb24SIQoMc3ViX3JldmlzaW9uGAIgASgEUgtzdWJSZXZpc2lvbiKXAgoNS2V5c3BhY2VSYW5nZRI0CgdyZXF1ZXN0GAEgASgLMhouZXRjZHNlcnZlcnBiLlJhbmdlUmVxdWVzdFIHcmVxdWVzdBI5Cghwb3NpdGlvbhgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SCHBvc2l0aW9uEhYKBm9mZnNldBgDIAEoBFIGb2Zmc2V0EhkKCGxhc3Rfa2V5GAQgASgMUgdsYXN0S2V5EiEKDGlzX3Jlc3RhcnRlZBgFIAEoCFILaXNSZXN0YXJ0ZWQSFgoGcmVhZGVyGAYgASgEUgZyZWFkZXISJwoPbmVlZGVkX3JldmlzaW9uGAcgASgEUg5uZWVkZWRSZXZpc2lvbiJIChNLZXlzcGFjZUxvYWRlZFJhbmdlEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEhkKCGxhc3Rfa2V5GAIgASgMUgdsYXN0S2V5IsABChFLZXlzcGFjZVJhbmdlUGFnZRIiCgNrdnMYASADKAsyEC5tdmNjcGIuS2V5VmFsdWVSA2t2cxIXCgdpc19sYXN0GAIgASgIUgZpc0xhc3QSFAoFY291bnQYAyABKARSBWNvdW50EhIKBG1vcmUYBCABKAhSBG1vcmUSHwoLdG90YWxfYnl0ZXMYBSABKARSCnRvdGFsQnl0ZXMSIwoNZW5jb2RlZF9ieXRlcxgGIAEoBFIMZW5jb2RlZEJ5dGVzIrkBCg9LZXlzcGFjZUhpc3RvcnkSMQoEZnJvbRgBIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SBGZyb20SIwoNbGFzdF9yZXZpc2lvbhgCIAEoBFIMbGFzdFJldmlzaW9uEjYKBXdhdGNoGAMgASgLMiAuZXRjZHNlcnZlcnBiLldhdGNoQ3JlYXRlUmVxdWVzdFIFd2F0Y2gSFgoGcmVhZGVyGAQgASgEUgZyZWFkZXIijQEKE0tleXNwYWNlSGlzdG9yeVBhZ2USJQoGZXZlbnRzGAEgAygLMg0ubXZjY3BiLkV2ZW50UgZldmVudHMSMQoEbmV4dBgCIAEoCzIdLm1hdHJpeGt2LnYxLktleXNwYWNlUG9zaXRpb25SBG5leHQSHAoJY29tcGFjdGVkGAMgASgEUgljb21wYWN0ZWQiRAoOS2V5c3BhY2VMZWFzZXMSMgoGbGVhc2VzGAEgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZVIGbGVhc2VzIrQEChNLZXlzcGFjZURlc2NyaXB0aW9uEhIKBG5hbWUYASABKAlSBG5hbWUSMAoFc3RhdGUYAiABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVN0YXRlUgVzdGF0ZRIdCgpzaXplX2J5dGVzGAMgASgEUglzaXplQnl0ZXMSHQoKbGl2ZV9ieXRlcxgEIAEoBFIJbGl2ZUJ5dGVzEhIKBGtleXMYBSABKARSBGtleXMSFgoGbGVhc2VzGAYgASgEUgZsZWFzZXMSGQoIc2hhcmRfaWQYByABKARSB3NoYXJkSWQSJgoPbGVhZGVyX3N0b3JlX2lkGAggASgEUg1sZWFkZXJTdG9yZUlkEiMKDWFwcGxpZWRfaW5kZXgYCSABKARSDGFwcGxpZWRJbmRleBIqChFsYXJnZXN0X3B1dF9ieXRlcxgKIAEoDVIPbGFyZ2VzdFB1dEJ5dGVzEhcKB2lzX2Z1bGwYDyABKAhSBmlzRnVsbBISCgRmdWxsGBAgAygJUgRmdWxsEiQKC2luZGV4X2J5dGVzGBEgASgESABSCmluZGV4Qnl0ZXOIAQESHQoKc3BhcmVfa2V5cxgSIAEoBFIJc3BhcmVLZXlzEiEKDHNwYXJlX2xlYXNlcxgTIAEoBFILc3BhcmVMZWFzZXMSNAoEYXV0aBgUIAEoCzIgLm1hdHJpeGt2LnYxLktleXNwYWNlQXV0aFN1bW1hcnlSBGF1dGhCDgoMX2luZGV4X2J5dGVzIooBChNLZXlzcGFjZUF1dGhTdW1tYXJ5EhgKB2VuYWJsZWQYASABKAhSB2VuYWJsZWQSFAoFdXNlcnMYAiABKA1SBXVzZXJzEhQKBXJvbGVzGAMgASgNUgVyb2xlcxItChJjbGllbnRfYXV0aG9yaXRpZXMYBCADKAlSEWNsaWVudEF1dGhvcml0aWVzIhIKEEV0Y2RQb3J0c1JlcXVlc3QiVAoRRXRjZFBvcnRzUmVzcG9uc2USEgoEbmFtZRgBIAEoCVIEbmFtZRIrCgVwb3J0cxgCIAMoCzIVLm1hdHJpeGt2LnYxLkV0Y2RQb3J0UgVwb3J0cyJOCghFdGNkUG9ydBISCgRob3N0GAEgASgJUgRob3N0EhIKBHBvcnQYAiABKA1SBHBvcnQSGgoIa2V5c3BhY2UYAyABKAlSCGtleXNwYWNlIu0ICg9LZXlzcGFjZUNvbW1hbmQSLgoHc2Vzc2lvbhgBIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25SB3Nlc3Npb24SIQoJdGltZXN0YW1wGAIgASgESAFSCXRpbWVzdGFtcIgBARISCgN0eG4YAyABKAxIAFIDdHhuEhoKB2NvbXBhY3QYBCABKANIAFIHY29tcGFjdBIyCgVncmFudBgFIAEoCzIaLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VIAFIFZ3JhbnQSGgoFcmVuZXcYBiABKANCAjABSABSBXJlbmV3EhwKBnJldm9rZRgHIAEoA0ICMAFIAFIGcmV2b2tlEjUKBmV4cGlyZRgIIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSBmV4cGlyZRIUCgR0cmltGAkgASgESABSBHRyaW0SNAoGY3JlYXRlGAogASgLMhoubWF0cml4a3YudjEuS2V5c3BhY2VTdGF0ZUgAUgZjcmVhdGUSPQoJY29uZmlndXJlGAsgASgLMh0ubWF0cml4a3YudjEuS2V5c3BhY2VTZXR0aW5nc0gAUgljb25maWd1cmUSLwoEbG9hZBgMIAEoCzIZLm1hdHJpeGt2LnYxLktleXNwYWNlTG9hZEgAUgRsb2FkEhQKBG9wZW4YDSABKAlIAFIEb3BlbhIYCgZkZWxldGUYDiABKAhIAFIGZGVsZXRlEjMKBXB1cmdlGA8gASgLMhsubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZXNIAFIFcHVyZ2USGQoHc2tpcF90bxgRIAEoBEgAUgZza2lwVG8SGgoHZGlzY2FyZBgSIAEoCUgAUgdkaXNjYXJkEjgKB3JlcGxhY2UYFSABKAsyHC5tYXRyaXhrdi52MS5LZXlzcGFjZVJlcGxhY2VIAFIHcmVwbGFjZRI+CgtwdXJnZV9zcGFyZRgWIAEoCzIbLm1hdHJpeGt2LnYxLktleXNwYWNlTGVhc2VzSABSCnB1cmdlU3BhcmUSNgoFYW1lbmQYFyABKAsyHi5tYXRyaXhrdi52MS5LZXlzcGFjZUFtZW5kbWVudEgAUgVhbWVuZBIYCgZyZXRpcmUYGCABKARIAFIGcmV0aXJlEjUKBGF1dGgYGSABKAsyHy5tYXRyaXhrdi52MS5LZXlzcGFjZUF1dGhDaGFuZ2VIAFIEYXV0aBJECg5vcGVuX3dpdGhfYXV0aBgaIAEoCzIcLm1hdHJpeGt2LnYxLktleXNwYWNlT3BlbmluZ0gAUgxvcGVuV2l0aEF1dGgSGwoJaXNfc2xpY2VkGBAgASgIUghpc1NsaWNlZBIbCglpc19leGVtcHQYFCABKAhSCGlzRXhlbXB0Eh4KCGF1dGhfdGFnGBsgASgESAJSB2F1dGhUYWeIAQESEgoEdXNlchgcIAEoCVIEdXNlckIICgZhY3Rpb25CDAoKX3RpbWVzdGFtcEILCglfYXV0aF90YWcingEKD0tleXNwYWNlT3V0Y29tZRIYCgdmYWlsdXJlGAEgASgJUgdmYWlsdXJlEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhIaCghicmFuY2hlcxgDIAMoCFIIYnJhbmNoZXMSGAoHY2hhbmdlcxgEIAMoBFIHY2hhbmdlcxIfCgt0dGxfc2Vjb25kcxgFIAEoBFIKdHRsU2Vjb25kcyKtAgoQS2V5c3BhY2VTZXR0aW5ncxIkCgtxdW90YV9ieXRlcxgBIAEoBEgAUgpxdW90YUJ5dGVziAEBEiYKDHJldGVudGlvbl9tcxgCIAEoBEgBUgtyZXRlbnRpb25Nc4gBARIvChFtYXhfcmVxdWVzdF9ieXRlcxgDIAEoDUgCUg9tYXhSZXF1ZXN0Qnl0ZXOIAQESIwoLbWF4X3R4bl9vcHMYBCABKA1IA1IJbWF4VHhuT3BziAEBEiAKCXJlYWRfb25seRgFIAEoCEgEUghyZWFkT25seYgBAUIOCgxfcXVvdGFfYnl0ZXNCDwoNX3JldGVudGlvbl9tc0IUChJfbWF4X3JlcXVlc3RfYnl0ZXNCDgoMX21heF90eG5fb3BzQgwKCl9yZWFkX29ubHkigAEKD0tleXNwYWNlUmVwbGFjZRIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRIaCghyZXZpc2lvbhgCIAEoBFIIcmV2aXNpb24SOQoIc2V0dGluZ3MYAyABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVNldHRpbmdzUghzZXR0aW5ncyJ+CgxLZXlzcGFjZUxvYWQSFgoGc291cmNlGAEgASgJUgZzb3VyY2USMgoGbGVhc2VzGAIgAygLMhoubWF0cml4a3YudjEuS2V5c3BhY2VMZWFzZVIGbGVhc2VzEiIKA2t2cxgDIAMoCzIQLm12Y2NwYi5LZXlWYWx1ZVIDa3ZzIrsBChFLZXlzcGFjZUFtZW5kbWVudBIWCgZzb3VyY2UYASABKAlSBnNvdXJjZRIyCgZsZWFzZXMYAiADKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZUxlYXNlUgZsZWFzZXMSIgoDa3ZzGAMgAygLMhAubXZjY3BiLktleVZhbHVlUgNrdnMSGgoIc2VxdWVuY2UYBCABKARSCHNlcXVlbmNlEhoKCHJldmlzaW9uGAUgASgEUghyZXZpc2lvbiLDBQoSS2V5c3BhY2VBdXRoQ2hhbmdlEhsKCXRva2VuX2tleRgBIAEoDFIIdG9rZW5LZXkSGAoGZW5hYmxlGAIgASgISABSBmVuYWJsZRIaCgdkaXNhYmxlGAMgASgISABSB2Rpc2FibGUSKQoIYWRkX3VzZXIYBCABKAsyDC5hdXRocGIuVXNlckgAUgdhZGRVc2VyEiEKC2RlbGV0ZV91c2VyGAUgASgJSABSCmRlbGV0ZVVzZXISMQoMc2V0X3Bhc3N3b3JkGAYgASgLMgwuYXV0aHBiLlVzZXJIAFILc2V0UGFzc3dvcmQSRwoKZ3JhbnRfcm9sZRgHIAEoCzImLmV0Y2RzZXJ2ZXJwYi5BdXRoVXNlckdyYW50Um9sZVJlcXVlc3RIAFIJZ3JhbnRSb2xlEkoKC3Jldm9rZV9yb2xlGAggASgLMicuZXRjZHNlcnZlcnBiLkF1dGhVc2VyUmV2b2tlUm9sZVJlcXVlc3RIAFIKcmV2b2tlUm9sZRIbCghhZGRfcm9sZRgJIAEoCUgAUgdhZGRSb2xlEiEKC2RlbGV0ZV9yb2xlGAogASgJSABSCmRlbGV0ZVJvbGUSWQoQZ3JhbnRfcGVybWlzc2lvbhgLIAEoCzIsLmV0Y2RzZXJ2ZXJwYi5BdXRoUm9sZUdyYW50UGVybWlzc2lvblJlcXVlc3RIAFIPZ3JhbnRQZXJtaXNzaW9uElwKEXJldm9rZV9wZXJtaXNzaW9uGAwgASgLMi0uZXRjZHNlcnZlcnBiLkF1dGhSb2xlUmV2b2tlUGVybWlzc2lvblJlcXVlc3RIAFIQcmV2b2tlUGVybWlzc2lvbhJBCgljb25maWd1cmUYDSABKAsyIS5tYXRyaXhrdi52MS5LZXlzcGFjZUF1dGhTZXR0aW5nc0gAUgljb25maWd1cmVCCAoGY2hhbmdlIowBChRLZXlzcGFjZUF1dGhTZXR0aW5ncxIdCgdlbmFibGVkGAEgASgISABSB2VuYWJsZWSIAQESMgoSY2xpZW50X2F1dGhvcml0aWVzGAIgASgJSAFSEWNsaWVudEF1dGhvcml0aWVziAEBQgoKCF9lbmFibGVkQhUKE19jbGllbnRfYXV0aG9yaXRpZXMiWAoPS2V5c3BhY2VPcGVuaW5nEhYKBnNvdXJjZRgBIAEoCVIGc291cmNlEi0KBGF1dGgYAiABKAsyGS5tYXRyaXhrdi52MS5LZXlzcGFjZUF1dGhSBGF1dGgi2AEKDEtleXNwYWNlQXV0aBIYCgdlbmFibGVkGAEgASgIUgdlbmFibGVkEhoKCHJldmlzaW9uGAIgASgEUghyZXZpc2lvbhIiCgV1c2VycxgDIAMoCzIMLmF1dGhwYi5Vc2VyUgV1c2VycxIiCgVyb2xlcxgEIAMoCzIMLmF1dGhwYi5Sb2xlUgVyb2xlcxIbCgl0b2tlbl9rZXkYBSABKAxSCHRva2VuS2V5Ei0KEmNsaWVudF9hdXRob3JpdGllcxgGIAEoCVIRY2xpZW50QXV0aG9yaXRpZXMi0AUKDUtleXNwYWNlU3RhdGUSMAoFcGhhc2UYASABKA4yGi5tYXRyaXhrdi52MS5LZXlzcGFjZVBoYXNlUgVwaGFzZRISCgJpZBgCIAEoBEICMAFSAmlkEhYKBnNvdXJjZRgDIAEoCVIGc291cmNlEh8KC3F1b3RhX2J5dGVzGAQgASgEUgpxdW90YUJ5dGVzEiEKDHJldGVudGlvbl9tcxgFIAEoBFILcmV0ZW50aW9uTXMSGgoIcmV2aXNpb24YBiABKARSCHJldmlzaW9uEhwKCWNvbXBhY3RlZBgHIAEoBFIJY29tcGFjdGVkEhgKB3RyaW1tZWQYCCABKARSB3RyaW1tZWQSFgoGbG9hZGVkGAkgASgEUgZsb2FkZWQSGwoJb3BlbmVkX2F0GAogASgEUghvcGVuZWRBdBIjCg1zZXNzaW9uX2Zsb29yGAsgASgMUgxzZXNzaW9uRmxvb3ISJwoPdHJpbW1lZF9jaGFuZ2VzGAwgASgEUg50cmltbWVkQ2hhbmdlcxIqChFtYXhfcmVxdWVzdF9ieXRlcxgNIAEoDVIPbWF4UmVxdWVzdEJ5dGVzEh4KC21heF90eG5fb3BzGA4gASgNUgltYXhUeG5PcHMSGwoJcmVhZF9vbmx5GA8gASgIUghyZWFkT25seRIeCgpnZW5lcmF0aW9uGBAgASgNUgpnZW5lcmF0aW9uEicKD2xhc3RfZ2VuZXJhdGlvbhgRIAEoDVIObGFzdEdlbmVyYXRpb24SMAoFc3BhcmUYEiABKAsyGi5tYXRyaXhrdi52MS5LZXlzcGFjZVNwYXJlUgVzcGFyZRIpChBkaXNjYXJkZWRfc291cmNlGBMgASgJUg9kaXNjYXJkZWRTb3VyY2USGAoHYW1lbmRlZBgUIAEoBFIHYW1lbmRlZBIdCgppc19yZXRpcmVkGBUgASgIUglpc1JldGlyZWQi+QEKDUtleXNwYWNlU3BhcmUSFgoGc291cmNlGAEgASgJUgZzb3VyY2USOQoIc2V0dGluZ3MYAiABKAsyHS5tYXRyaXhrdi52MS5LZXlzcGFjZVNldHRpbmdzUghzZXR0aW5ncxIeCgpnZW5lcmF0aW9uGAMgASgNUgpnZW5lcmF0aW9uEhoKCHJldmlzaW9uGAQgASgEUghyZXZpc2lvbhIYCgd0cmltbWVkGAUgASgEUgd0cmltbWVkEicKD3RyaW1tZWRfY2hhbmdlcxgGIAEoBFIOdHJpbW1lZENoYW5nZXMSFgoGbG9hZGVkGAcgASgEUgZsb2FkZWQioAEKDktleXNwYWNlQ2hhbmdlEhAKA2tleRgBIAEoDFIDa2V5EicKD2NyZWF0ZV9yZXZpc2lvbhgCIAEoBFIOY3JlYXRlUmV2aXNpb24SGAoHdmVyc2lvbhgDIAEoBFIHdmVyc2lvbhIYCgVsZWFzZRgEIAEoA0ICMAFSBWxlYXNlEh8KC3ZhbHVlX2J5dGVzGAUgASgEUgp2YWx1ZUJ5dGVzImAKDUtleXNwYWNlTGVhc2USEgoCaWQYASABKANCAjABUgJpZBIfCgt0dGxfc2Vjb25kcxgCIAEoBFIKdHRsU2Vjb25kcxIaCghkZWFkbGluZRgDIAEoBFIIZGVhZGxpbmUqgQEKDUtleXNwYWNlUGhhc2USHgoaS0VZU1BBQ0VfUEhBU0VfVU5TUEVDSUZJRUQQABIaChZLRVlTUEFDRV9QSEFTRV9MT0FESU5HEAESFwoTS0VZU1BBQ0VfUEhBU0VfT1BFThACEhsKF0tFWVNQQUNFX1BIQVNFX0RFTEVUSU5HEANCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
+  imports: [AUTH_PROTO, MVCC_PROTO, RPC_PROTO, SHARD_PROTO],
 };

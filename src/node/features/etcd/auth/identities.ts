@@ -1,0 +1,77 @@
+// Finds the user of a keyspace behind a token or a certificate (etcd: AuthInfoFromCtx).
+
+import {
+  type Certificate,
+  commonNameOf,
+  type Validity,
+  validityUnder,
+} from '../../../../lib/tls/client-authority.ts';
+import type { Denial, Identity, Permit } from '../client/auth-copies.ts';
+import { AuthState, ROOT } from '../state/auth/auth-state.ts';
+import { userOfToken } from './tokens.ts';
+
+/** An identity that proves something even while the keyspace has authentication disabled. */
+export interface Provable extends Identity {
+  /** Undefined if the keyspace rejects it. */
+  validityIn(auth: AuthState): Validity | undefined;
+}
+
+const ALWAYS: Validity = { notBefore: 0, notAfter: Number.POSITIVE_INFINITY };
+const WITHOUT_USERS: Permit = { authTag: AuthState.NONE.tag, user: '' };
+
+/** Without `--auth`. As in etcd, a keyspace ignores a token unless authentication is enabled. */
+export function optionalIdentity(token: string | undefined, keyspace: string): Identity {
+  const given = token === undefined ? undefined : tokenIdentity(token, keyspace);
+  return {
+    permitIn: (auth) => {
+      if (auth.isEnabled) return given?.permitIn(auth) ?? 'userEmpty';
+      return auth.tag === 0 ? WITHOUT_USERS : { authTag: auth.tag, user: '' };
+    },
+  };
+}
+
+export function tokenIdentity(token: string, keyspace: string): Provable {
+  const permitIn = cachedBy<Permit | Denial>(tagOf, (auth) => {
+    const user = userOfToken(token, keyspace, auth);
+    return user === undefined ? 'invalidToken' : permitOf(user, auth);
+  });
+  const validityIn = (auth: AuthState): Validity | undefined =>
+    typeof permitIn(auth) === 'string' ? undefined : ALWAYS;
+  return { permitIn, validityIn };
+}
+
+/** The caller checks the dates. */
+export function certificateIdentity(certificate: Certificate): Provable {
+  const user = commonNameOf(certificate, 'subject');
+  const underAuthorities = cachedBy(
+    ({ record }) => record.clientAuthorities,
+    ({ record }) => validityUnder(certificate, record.clientAuthorities),
+  );
+  const validityIn = cachedBy(tagOf, underAuthorities);
+  const permitIn = cachedBy<Permit | Denial>(tagOf, (auth) =>
+    validityIn(auth) === undefined ? 'invalidToken' : permitOf(user, auth),
+  );
+  return { permitIn, validityIn };
+}
+
+function permitOf(user: string, auth: AuthState): Permit | Denial {
+  if (!auth.isEnabled || auth.hasRole(user, ROOT)) return { authTag: auth.tag, user: '' };
+  return user === '' ? 'userEmpty' : { authTag: auth.tag, user };
+}
+
+function tagOf({ tag }: AuthState): number {
+  return tag;
+}
+
+/** Keeps the last result, because a signature is too slow to check for each call. */
+function cachedBy<Result>(
+  keyOf: (auth: AuthState) => number | string,
+  compute: (auth: AuthState) => Result,
+): (auth: AuthState) => Result {
+  let last: { readonly key: number | string; readonly result: Result } | undefined;
+  return (auth) => {
+    const key = keyOf(auth);
+    if (last?.key !== key) last = { key, result: compute(auth) };
+    return last.result;
+  };
+}

@@ -1,0 +1,100 @@
+// With `--auth`, admits a client that presents a keyspace's own token, or a certificate of its own
+// authority. Only the etcd API asks for these credentials, and each one reaches one keyspace.
+
+import type { ClientConnection, Delegated } from '../../../../lib/auth/access-control.ts';
+import { type Denial, denial, type Proof } from '../../../../lib/auth/caller.ts';
+import type { Credential } from '../../../../lib/auth/credential.ts';
+import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Certificate } from '../../../../lib/tls/client-authority.ts';
+import type { AuthCopies, Identity } from '../client/auth-copies.ts';
+import { EtcdError } from '../etcd-error.ts';
+import type { AuthState } from '../state/auth/auth-state.ts';
+import { certificateIdentity, type Provable, tokenIdentity } from './identities.ts';
+
+export interface TenantCredentialsOptions {
+  readonly clock: Clock;
+  readonly auth: AuthCopies;
+  readonly client: ClientConnection;
+}
+
+/** A token, or else the certificate of the connection. */
+export type Presented = string | Certificate;
+
+interface Entry extends Delegated {
+  readonly since: number;
+}
+
+/** A rejected credential is verified again after this time, as the keyspace may change. */
+const REJECTION_KEPT_MS = 1000;
+/** A proxy may carry several users on one connection. */
+const CREDENTIALS_MAX = 8;
+const INVALID_TOKEN = denial('invalid', 'The keyspace rejects the token: authenticate again');
+
+const identities = new WeakMap<Credential, Identity>();
+
+/** Undefined for a credential of the cluster. */
+export function identityOf(credential: Credential): Identity | undefined {
+  return identities.get(credential);
+}
+
+/** Those of one connection. */
+export class TenantCredentials {
+  readonly #options: TenantCredentialsOptions;
+  readonly #known = new Map<string, Entry>();
+
+  constructor(options: TenantCredentialsOptions) {
+    this.#options = options;
+  }
+
+  of(presented: Presented, keyspace: string): Delegated {
+    const { clock, client } = this.#options;
+    const isToken = typeof presented === 'string';
+    const key = isToken ? `${keyspace} ${presented}` : keyspace;
+    const known = this.#known.get(key);
+    if (known !== undefined && this.#isUsable(known, isToken)) return known;
+    const identity = isToken ? tokenIdentity(presented, keyspace) : certificateIdentity(presented);
+    const verified = this.#verify(identity, keyspace, isToken ? 'token' : 'certificate');
+    const created = { ...client.delegate(verified), since: clock.now() };
+    identities.set(created.credential, identity);
+    this.#known.set(key, created);
+    forgetOldest(this.#known, CREDENTIALS_MAX);
+    return created;
+  }
+
+  /** An outdated certificate stays so, because its client must connect again. */
+  #isUsable({ credential, certificateState, since }: Entry, isToken: boolean): boolean {
+    if (credential.verification !== undefined || credential.hasPermissions) return true;
+    const isRecent = this.#options.clock.now() - since < REJECTION_KEPT_MS;
+    return isRecent || (!isToken && certificateState() === 'outdated');
+  }
+
+  /** Undefined for a certificate that the keyspace rejects too. */
+  async #verify(
+    identity: Provable,
+    keyspace: string,
+    method: 'token' | 'certificate',
+  ): Promise<Proof | Denial | undefined> {
+    const { clock, auth } = this.#options;
+    const rejected = method === 'token' ? INVALID_TOKEN : undefined;
+    let state: AuthState | undefined = auth.known(keyspace);
+    try {
+      if (state === undefined || !identity.validityIn(state)) state = await auth.current(keyspace);
+    } catch (error) {
+      if (error instanceof MatrixError) return denial('unavailable', error.text);
+      // A stranger must not learn that the keyspace does not exist.
+      if (error instanceof EtcdError) return rejected;
+      throw error;
+    }
+    const validity = identity.validityIn(state);
+    if (validity === undefined || clock.wallNow() < validity.notBefore) return rejected;
+    // This only admits the client. The replica that executes a call confirms its identity.
+    const isTrusted = (): boolean => {
+      const known = auth.known(keyspace);
+      return known === undefined || identity.validityIn(known) !== undefined;
+    };
+    const user = `keyspace/${keyspace}`;
+    return { type: 'proof', method, user, keyspace, expiresAt: validity.notAfter, isTrusted };
+  }
+}

@@ -1,0 +1,165 @@
+// A node's copies of the users and roles of keyspaces (ADR 0076). A copy may be outdated, so it only
+// lets the node guess who a caller is. The replica that executes the call confirms the copy's tag.
+
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { etcdError, type Failure, failureOf } from '../etcd-error.ts';
+import { AuthState } from '../state/auth/auth-state.ts';
+import { rangeOf } from '../state/positions.ts';
+
+/** Whose permissions apply to a call, and the `AuthState` that says so. */
+export interface Permit {
+  readonly authTag: number;
+  /** Empty if everything is allowed. */
+  readonly user: string;
+}
+
+export type Denial = Extract<Failure, 'userEmpty' | 'invalidToken' | 'permissionDenied'>;
+
+/** What a client has presented to one keyspace: a token, a certificate or nothing. */
+export interface Identity {
+  permitIn(auth: AuthState): Permit | Denial;
+}
+
+export interface AuthCopiesOptions {
+  readonly clock: Clock;
+  /** What the node's own replica has applied. */
+  local(keyspace: string): AuthState | undefined;
+  /** A linearizable read. The bytes are empty if the tag is `knownTag`. */
+  fetch(
+    request: { readonly keyspace: string; readonly deadline: number },
+    knownTag: number,
+  ): Promise<{ readonly authTag: number; readonly value: Uint8Array }>;
+}
+
+interface Fetches {
+  running: Promise<unknown>;
+  /** Callers share the next fetch, because the running one may miss the last change. */
+  next: Promise<AuthState> | undefined;
+}
+
+const FETCH_MS = 5000;
+const COPIES_BYTES_MAX = 64 * 1024 * 1024;
+const COPY_OVERHEAD_BYTES = 4096;
+/** Anybody can name any keyspace in a login. This bounds the fetches for unknown names. */
+const FETCHES_MAX = 128;
+
+export class AuthCopies {
+  readonly #options: AuthCopiesOptions;
+  /** The oldest comes first. */
+  readonly #copies = new Map<string, AuthState>();
+  readonly #fetches = new Map<string, Fetches>();
+  #bytes = 0;
+
+  constructor(options: AuthCopiesOptions) {
+    this.#options = options;
+  }
+
+  /** Undefined if the keyspace has never been asked, or has no users. */
+  known(keyspace: string): AuthState | undefined {
+    return this.#copies.get(keyspace);
+  }
+
+  /** Undefined if the copy rejects the caller, which `confirm` must then decide. */
+  guess(keyspace: string, identity: Identity): Permit | undefined {
+    const permit = identity.permitIn(this.known(keyspace) ?? AuthState.NONE);
+    return typeof permit === 'string' ? undefined : permit;
+  }
+
+  /** Rejects with an EtcdError unless the keyspace knows the caller, now or as of the tag. */
+  async confirm(keyspace: string, identity: Identity, authTag?: number): Promise<Permit> {
+    const auth = await (authTag === undefined
+      ? this.current(keyspace)
+      : this.at(keyspace, authTag));
+    return requirePermit(identity, auth);
+  }
+
+  /** The state with this tag, which a response has reported, or a later one. */
+  async at(keyspace: string, tag: number): Promise<AuthState> {
+    const held = [this.known(keyspace), AuthState.NONE].find((one) => one?.tag === tag);
+    const found = held ?? this.#options.local(keyspace);
+    return found?.tag === tag ? this.#keep(keyspace, found) : await this.current(keyspace);
+  }
+
+  /** It includes every change that was acknowledged before the call. */
+  current(keyspace: string): Promise<AuthState> {
+    const fetches = this.#fetches.get(keyspace) ?? { running: Promise.resolve(), next: undefined };
+    if (fetches.next !== undefined) return fetches.next;
+    if (this.#fetches.size >= FETCHES_MAX && this.#held(keyspace) === undefined)
+      return Promise.reject(
+        new MatrixError('OVERLOADED', 'Too many keyspaces are being looked up'),
+      );
+    this.#fetches.set(keyspace, fetches);
+    const end = (): void => {
+      if (fetches.next === undefined) this.#fetches.delete(keyspace);
+    };
+    fetches.next = fetches.running.then(() => {
+      fetches.next = undefined;
+      const fetch = this.#fetch(keyspace);
+      fetches.running = fetch.then(end, end);
+      return fetch;
+    });
+    return fetches.next;
+  }
+
+  #held(keyspace: string): AuthState | undefined {
+    return this.#options.local(keyspace) ?? this.known(keyspace);
+  }
+
+  async #fetch(keyspace: string): Promise<AuthState> {
+    const { clock, fetch } = this.#options;
+    const held = this.#held(keyspace) ?? AuthState.NONE;
+    try {
+      const { authTag, value } = await fetch(
+        { keyspace, deadline: clock.now() + FETCH_MS },
+        held.tag,
+      );
+      return this.#keep(keyspace, authTag === held.tag ? held : new AuthState(value));
+    } catch (error) {
+      if (failureOf(error) === 'keyspaceNotFound') this.#forget(keyspace);
+      throw error;
+    }
+  }
+
+  #keep(keyspace: string, auth: AuthState): AuthState {
+    this.#forget(keyspace);
+    if (auth.tag === 0) return auth;
+    this.#copies.set(keyspace, auth);
+    this.#bytes += sizeOf(auth);
+    for (const oldest of this.#copies.keys()) {
+      if (this.#bytes <= COPIES_BYTES_MAX) break;
+      this.#forget(oldest);
+    }
+    return auth;
+  }
+
+  #forget(keyspace: string): void {
+    const auth = this.known(keyspace);
+    if (auth !== undefined) this.#bytes -= sizeOf(auth);
+    this.#copies.delete(keyspace);
+  }
+}
+
+export function requirePermit(identity: Identity, auth: AuthState): Permit {
+  const permit = identity.permitIn(auth);
+  if (typeof permit === 'string') throw etcdError(permit);
+  return permit;
+}
+
+function sizeOf({ usage }: AuthState): number {
+  return COPY_OVERHEAD_BYTES + usage.indexBytes;
+}
+
+/** Undefined if the caller may read the range. */
+export function denialOfRead(
+  identity: Identity,
+  auth: AuthState,
+  keys: Parameters<typeof rangeOf>[0],
+): Denial | undefined {
+  const permit = identity.permitIn(auth);
+  if (typeof permit === 'string') return permit;
+  if (permit.user === '') return undefined;
+  return auth.permissionsOf(permit.user).covers('read', rangeOf(keys))
+    ? undefined
+    : 'permissionDenied';
+}

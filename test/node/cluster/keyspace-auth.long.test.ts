@@ -1,0 +1,310 @@
+// The users and roles of a keyspace, below gRPC. Node n4 has no replica, and the others have one.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { prefixEnd, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { Permission_Type } from '../../../src/lib/wire/gen/etcd/auth_pb.ts';
+import { Election } from '../../../src/lib/wire/gen/etcd/election_pb.ts';
+import { Lock } from '../../../src/lib/wire/gen/etcd/lock_pb.ts';
+import {
+  Auth,
+  Cluster,
+  KV,
+  Lease,
+  Maintenance,
+  type RequestOpInit,
+  TxnRequest,
+} from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { ALL, pairsOf, startKeyspaces, type Target } from './keyspace-cluster.ts';
+
+const { READ, WRITE, READWRITE } = Permission_Type;
+const NODES = ['n1', 'n2', 'n3', 'n4'];
+const DENIED = { failure: 'permissionDenied' };
+const { range, put, deleteRange, txn, compact } = KV.methods;
+const auth = Auth.methods;
+const { cluster, admin, begin, call, stream, watch } = await startKeyspaces();
+
+const key = (name: string) => ({ key: utf8(name) });
+const prefix = (name: string) => ({ key: utf8(name), rangeEnd: prefixEnd(utf8(name)) });
+
+/** bcrypt runs on real threads, so the simulated time must wait for it. */
+const withHash: typeof begin = async (rpc, init, target) => {
+  let isDone = false;
+  const result = begin(rpc, init, { ...target, timeoutMs: 3_600_000 }).finally(() => {
+    isDone = true;
+  });
+  result.catch(() => {});
+  while (!isDone) await Promise.all([cluster.run(5), new Promise((done) => setTimeout(done, 5))]);
+  return result;
+};
+
+let keyspaces = 0;
+/** Alice may read and write `a/`, read `r/`, and write `w/`. */
+async function startTenant() {
+  keyspaces += 1;
+  const keyspace = `k${keyspaces}`;
+  await admin((service, limit) => service.create({ name: keyspace }, limit));
+  const owner: Target = { keyspace, identity: undefined };
+  const grant = (permType: Permission_Type, keys: object) =>
+    call(auth.roleGrantPermission, { name: 'app', perm: { permType, ...keys } }, owner);
+  const revoke = (keys: object) => call(auth.roleRevokePermission, { role: 'app', ...keys }, owner);
+  const logIn = async (name: string, password: string): Promise<Target> => {
+    const { token } = await withHash(auth.authenticate, { name, password }, { keyspace });
+    return { keyspace, token };
+  };
+  await withHash(auth.userAdd, { name: 'alice', password: 'secret' }, owner);
+  await call(auth.roleAdd, { name: 'app' }, owner);
+  await call(auth.userGrantRole, { user: 'alice', role: 'app' }, owner);
+  await grant(READWRITE, prefix('a/'));
+  await grant(READ, prefix('r/'));
+  await grant(WRITE, prefix('w/'));
+  const configure = (authEnabled: boolean) =>
+    admin((service, limit) => service.configure({ name: keyspace, authEnabled }, limit));
+  await configure(true);
+  return {
+    keyspace,
+    owner,
+    grant,
+    revoke,
+    logIn,
+    configure,
+    alice: await logIn('alice', 'secret'),
+  };
+}
+
+test('a permission applies to every branch, comparison and previous value', async () => {
+  const { alice, owner } = await startTenant();
+  const nested = (request: RequestOpInit['request']) =>
+    ({ case: 'requestTxn', value: TxnRequest.encode({ failure: [{ request }] }) }) as const;
+  const forbidden: RequestOpInit['request'][] = [
+    { case: 'requestRange', value: key('w/1') },
+    { case: 'requestRange', value: { ...key('a/'), rangeEnd: Uint8Array.of(0) } },
+    { case: 'requestPut', value: key('r/1') },
+    { case: 'requestPut', value: { ...key('w/1'), prevKv: true } },
+    { case: 'requestDeleteRange', value: prefix('r/') },
+    { case: 'requestDeleteRange', value: { ...prefix('w/'), prevKv: true } },
+    { case: 'requestTxn', value: TxnRequest.encode({ compare: [key('w/1')] }) },
+  ];
+  for (const request of forbidden) {
+    await assert.rejects(call(txn, { success: [{ request }] }, alice), DENIED);
+    await assert.rejects(call(txn, { failure: [{ request: nested(request) }] }, alice), DENIED);
+  }
+  await assert.rejects(call(put, { ...key('w/1'), prevKv: true }, alice), DENIED);
+  await assert.rejects(call(compact, { revision: 1 }, alice), DENIED);
+  assert.equal((await call(range, ALL, owner)).header?.revision, 1);
+
+  await call(put, key('w/1'), alice);
+  await call(put, { ...key('a/1'), value: utf8('one') }, alice);
+  const { prevKvs } = await call(deleteRange, { ...prefix('a/'), prevKv: true }, alice);
+  assert.deepEqual(pairsOf(prevKvs), ['a/1=one']);
+});
+
+test('a change of permissions applies to the next call on every node', async () => {
+  const { alice, grant, revoke } = await startTenant();
+  const calls = [
+    (at: Target) => call(range, key('x/1'), at),
+    (at: Target) => call(range, { ...prefix('x/'), serializable: true }, at),
+    (at: Target) => call(txn, { compare: [key('x/1')] }, at),
+    (at: Target) => call(put, key('x/1'), at),
+    (at: Target) => cluster.settle(Promise.all([1, 2, 3].map(() => begin(put, key('x/1'), at)))),
+  ];
+  for (const node of NODES) {
+    for (const one of calls) {
+      await grant(READWRITE, prefix('x/'));
+      await one({ ...alice, node });
+      await revoke(prefix('x/'));
+      await assert.rejects(one({ ...alice, node }), DENIED);
+    }
+  }
+});
+
+test('a token ends with its password, its user and authentication, on every node', async () => {
+  const { keyspace, owner, logIn, configure } = await startTenant();
+  const endings = [
+    () => withHash(auth.userChangePassword, { name: 'alice', password: 'secret' }, owner),
+    () => configure(false).then(() => configure(true)),
+    () => call(auth.userDelete, { name: 'alice' }, owner),
+  ];
+  for (const end of endings) {
+    const alice = await logIn('alice', 'secret');
+    for (const node of NODES) await call(put, key('a/1'), { ...alice, node });
+    await end();
+    const invalid = { failure: 'invalidToken' };
+    for (const [at, node] of NODES.entries())
+      await assert.rejects(call(at % 2 ? range : put, key('a/1'), { ...alice, node }), invalid);
+    for (const node of NODES)
+      await assert.rejects(call(put, key('a/1'), { ...alice, node }), invalid);
+  }
+  await assert.rejects(logIn('alice', 'secret'), { failure: 'authFailed' });
+  await assert.rejects(call(put, key('a/1'), { keyspace }), { failure: 'userEmpty' });
+});
+
+test('a node that has not seen AuthEnable serves no anonymous call', async () => {
+  const { keyspace, configure } = await startTenant();
+  const calls = [
+    (at: Target) => call(range, key('a/1'), at),
+    (at: Target) => call(range, ALL, at),
+    (at: Target) => call(put, key('a/1'), at),
+    (at: Target) => call(Lease.methods.leaseGrant, { TTL: 60 }, at),
+    (at: Target) => call(Lease.methods.leaseLeases, {}, at),
+    (at: Target) => call(Maintenance.methods.status, {}, at),
+    (at: Target) => call(Maintenance.methods.alarm, {}, at),
+    (at: Target) => call(Maintenance.methods.defragment, {}, at),
+    (at: Target) => call(Cluster.methods.memberList, {}, at),
+    (at: Target) => call(auth.userList, {}, at),
+  ];
+  for (const node of ['n1', 'n4']) {
+    for (const one of calls) {
+      await configure(false);
+      await cluster.run(500);
+      await one({ keyspace, node });
+      await configure(true);
+      await cluster.run(500);
+      await assert.rejects(one({ keyspace, node }), { failure: 'userEmpty' });
+    }
+  }
+});
+
+test('a token is worth nothing in another keyspace, or in a successor', async () => {
+  const [first, second] = [await startTenant(), await startTenant()];
+  const invalid = { failure: 'invalidToken' };
+  await assert.rejects(
+    call(range, key('a/1'), { ...first.alice, keyspace: second.keyspace }),
+    invalid,
+  );
+
+  const name = first.keyspace;
+  const users = await admin((service, limit) => service.users(name, limit));
+  await admin((service, limit) => service.delete(name, limit));
+  await admin((service, limit) =>
+    service.create({ name, from: { source: 's', revision: 9 } }, limit),
+  );
+  await admin((service, limit) => service.open({ name, source: 's', users }, limit));
+  await assert.rejects(call(range, key('a/1'), first.alice), invalid);
+  await call(range, key('a/1'), await first.logIn('alice', 'secret'));
+});
+
+test('a replacement keeps the users, and a deletion removes them', async () => {
+  const { keyspace: name, owner, alice, revoke } = await startTenant();
+  const users = await admin((service, limit) => service.users(name, limit));
+  await revoke(prefix('r/'));
+  const from = { source: 's', revision: 9 };
+  await admin((service, limit) => service.create({ name, from, replace: true }, limit));
+  await admin((service, limit) => service.open({ name, source: 's', users }, limit));
+  await call(range, key('a/1'), alice);
+  await assert.rejects(call(range, key('r/1'), alice), DENIED);
+
+  await admin((service, limit) => service.delete(name, limit));
+  await admin((service, limit) => service.create({ name }, limit));
+  assert.deepEqual((await call(auth.userList, {}, owner)).users, []);
+  await call(put, key('any'), { keyspace: name });
+});
+
+test("a lease with another user's keys cannot be used, ended or listed", async () => {
+  const { alice, owner } = await startTenant();
+  const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } = Lease.methods;
+  const { ID } = await call(leaseGrant, { TTL: 600 }, alice);
+  await call(put, { ...key('a/1'), lease: ID }, alice);
+  assert.equal((await call(leaseLeases, {}, alice)).leases.length, 1);
+  await call(put, { ...key('secret'), lease: ID }, owner);
+
+  await assert.rejects(call(put, { ...key('a/2'), lease: ID }, alice), DENIED);
+  await assert.rejects(call(leaseRevoke, { ID }, alice), DENIED);
+  await assert.rejects(call(leaseTimeToLive, { ID, keys: true }, alice), DENIED);
+  await assert.rejects(call(leaseLeases, {}, alice), DENIED);
+  const renewals = stream(leaseKeepAlive, alice);
+  renewals.send({ ID });
+  await assert.rejects(cluster.settle(renewals.ended), DENIED);
+  assert.equal((await call(leaseTimeToLive, { ID }, alice)).grantedTTL, 600);
+});
+
+test('locks, elections and snapshots need their permissions', async () => {
+  const { alice, owner } = await startTenant();
+  const ended = (rpc: Parameters<typeof stream>[0], request: object) => {
+    const opened = stream(rpc, alice);
+    opened.send(request as never);
+    return cluster.settle(opened.ended);
+  };
+  await ended(Lock.methods.lock, { name: utf8('a/lock') });
+  for (const name of [utf8('r/lock'), utf8('w/lock')]) {
+    await assert.rejects(ended(Lock.methods.lock, { name }), DENIED);
+    await assert.rejects(ended(Election.methods.campaign, { name }), DENIED);
+  }
+  const name = utf8('w/lock');
+  await assert.rejects(ended(Election.methods.observe, { name }), DENIED);
+  await assert.rejects(call(Election.methods.leader, { name }, alice), DENIED);
+  await assert.rejects(call(Lock.methods.unlock, key('r/lock/1'), alice), DENIED);
+  await assert.rejects(ended(Maintenance.methods.snapshot, {}), DENIED);
+  await assert.rejects(ended(KV.methods.rangeStream, ALL), DENIED);
+  assert.equal((await call(range, ALL, owner)).count, 1);
+});
+
+test('a watch gets no event that follows the revocation of its permission', async () => {
+  for (const node of ['n2', 'n4']) {
+    const { alice, owner, revoke } = await startTenant();
+    const reason = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied';
+    const rejected = await watch({ ...key('r/'), rangeEnd: Uint8Array.of(0) }, { ...alice, node });
+    assert.equal(rejected.responses[0]?.cancelReason, reason);
+    const [kept, prompt, slow] = [
+      await watch(prefix('a/'), { ...alice, node }),
+      await watch(prefix('r/'), { ...alice, node }),
+      await watch(prefix('r/'), { ...alice, node }),
+    ];
+    const resume = slow.stall();
+    await call(put, key('r/before'), owner);
+    await cluster.until(() => prompt.events().length === 1, 'the first event arrives');
+    await revoke(prefix('r/'));
+    for (const name of ['r/after', 'a/after']) await call(put, key(name), owner);
+    await cluster.until(() => kept.events().length === 1, 'the other watch goes on');
+    resume();
+    for (const { responses, events } of [prompt, slow]) {
+      await cluster.until(() => responses.at(-1)?.canceled === true, 'the watch ends');
+      assert.equal(responses.at(-1)?.cancelReason, reason);
+      assert.ok(!pairsOf(events().flatMap(({ kv }) => kv ?? [])).includes('r/after='));
+    }
+    for (const one of [rejected, kept, prompt, slow]) one.abort();
+  }
+});
+
+test('only root manages users, and a user sees only its own roles', async () => {
+  const { alice, owner, logIn } = await startTenant();
+  await assert.rejects(call(auth.userGrantRole, { user: 'alice', role: 'root' }, alice), DENIED);
+  await assert.rejects(call(auth.userAdd, { name: 'eve', password: 'x' }, alice), DENIED);
+  await assert.rejects(call(auth.authDisable, {}, alice), DENIED);
+  await assert.rejects(call(auth.userGet, { name: 'root' }, alice), DENIED);
+  assert.deepEqual((await call(auth.userGet, { name: 'alice' }, alice)).roles, ['app']);
+  assert.equal((await call(auth.roleGet, { role: 'app' }, alice)).perm.length, 3);
+
+  // The administrator's `root` has no password until it gets one.
+  await assert.rejects(logIn('root', ''), { failure: 'authFailed' });
+  await withHash(auth.userChangePassword, { name: 'root', password: 'toor' }, owner);
+  const root = await logIn('root', 'toor');
+  assert.deepEqual((await call(auth.userList, {}, root)).users, ['alice', 'root']);
+  const hashedPassword = Buffer.from(`$2a$31$${'a'.repeat(53)}`).toString('base64');
+  await assert.rejects(
+    call(auth.userChangePassword, { name: 'alice', hashedPassword }, root),
+    /cost/,
+  );
+});
+
+test('users count against the quota and their own limit, which never block a revocation', async () => {
+  const { keyspace: name, grant, revoke } = await startTenant();
+  const large = (at: number) => key(`${at}`.padEnd(400_000, 'x'));
+  for (const at of [1, 2]) await grant(READ, large(at));
+  await assert.rejects(grant(READ, large(3)), { failure: 'authTooLarge' });
+  const status = await admin((service, limit) =>
+    service.configure({ name, quotaBytes: 65_536 }, limit),
+  );
+  assert.ok(status.sizeBytes > 800_000);
+  assert.deepEqual(status.auth, { enabled: true, users: 2, roles: 1, clientAuthorities: [] });
+  await assert.rejects(grant(READ, key('small')), { failure: 'noSpace' });
+  for (const at of [1, 2]) await revoke(large(at));
+  await grant(READ, key('small'));
+});
+
+test('users and tokens outlast a restart of all nodes', async () => {
+  const { alice } = await startTenant();
+  for (const node of NODES) await cluster.restart(node);
+  await call(put, key('a/1'), alice);
+  await assert.rejects(call(put, key('r/1'), alice), DENIED);
+});
