@@ -1624,6 +1624,8 @@ paths:
               unevaluatedProperties: false
               properties:
                 readOnly: { type: boolean, description: 'Stops all writes, lease expiries and compactions, or allows them again. It needs cluster version 16.' }
+                authEnabled: { type: boolean, description: "Like etcd's `AuthEnable` and `AuthDisable`. It adds a missing user `root`, without a password. It needs cluster version 17, like the next one." }
+                clientAuthorities: { type: string, maxLength: 16384, description: 'The authorities in PEM whose client certificates this keyspace accepts. An empty string removes them.' }
       responses:
         '200':
           description: The changed keyspace.
@@ -1673,6 +1675,25 @@ paths:
       responses:
         '200':
           description: The number of leases, and the signed id and the TTL in seconds of each. Numbers are encoded as in a page of keys.
+          content:
+            application/octet-stream: {}
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/users:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: readKeyspaceUsers
+      x-permission: authenticated
+      summary: Reads the keyspace's own users and roles, with their password hashes
+      description: Needs `admin`, or the permission for this keyspace.
+      responses:
+        '200':
+          description: A `KeyspaceAuth` of `proto/matrixkv/v1/keyspace.proto`. It is empty without users and roles.
           content:
             application/octet-stream: {}
         '401': { $ref: '#/components/responses/Unauthenticated' }
@@ -1845,6 +1866,10 @@ paths:
       x-permission: admin
       summary: Opens a loaded keyspace to clients, and starts the TTLs of its leases
       description: If an open keyspace has a replacement from this source, it switches to that, or responds with 412 if it does not fit.
+      requestBody:
+        description: Users and roles, as `/users` returns them. They apply unless the keyspace has its own.
+        content:
+          application/octet-stream: {}
       responses:
         '204': { description: The keyspace is open. The request is idempotent. }
         '401': { $ref: '#/components/responses/Unauthenticated' }
@@ -2999,6 +3024,16 @@ components:
         source: { type: string, description: 'What it was restored or copied from, or empty.' }
         revision: { type: integer }
         readOnly: { type: boolean, description: Earlier releases omit it. }
+        auth:
+          type: object
+          description: Absent if the keyspace never had its own users, roles or client authorities.
+          required: [enabled, users, roles, clientAuthorities]
+          unevaluatedProperties: false
+          properties:
+            enabled: { type: boolean }
+            users: { type: integer }
+            roles: { type: integer }
+            clientAuthorities: { type: array, items: { type: string }, description: Their SHA-256 fingerprints. }
         replacement:
           type: object
           description: What an unfinished replacement has loaded so far.

@@ -30,14 +30,11 @@ export interface ClientConnection {
   certificateState(authorization?: string): CertificateState;
   /** The wall time from which the certificate is outdated at the latest, if it was accepted. */
   readonly outdatedAt?: number;
-  /** For what another verifier checks. If that finds nothing, the connection's certificate counts. */
-  delegate(verified: Promise<Proof | Denial | undefined>): Delegated;
-}
-
-export interface Delegated {
-  readonly credential: Credential;
-  /** Like that of the connection, for a certificate that the other verifier has checked. */
-  certificateState(): CertificateState;
+  /**
+   * For a token or a certificate that another verifier checks. Its verdict on a certificate becomes
+   * the state of the connection. Without one, the cluster's verdict counts.
+   */
+  delegate(method: 'token' | 'certificate', verdict: Promise<Proof | Denial | undefined>): Credential;
 }
 
 /**
@@ -111,20 +108,18 @@ export class AccessControl {
     };
     const ownClaim = this.isEnabled ? (verifiers?.certificate?.(socket) ?? MISSING) : UNCHECKED;
     const withoutToken = new Credential(ownClaim, host);
-    const tracked = trackCertificate(ownClaim, clock);
+    let tracked = trackCertificate(ownClaim, clock);
     let last: CachedCredential | undefined;
     return {
       ...tracked,
       certificateState: (authorization) =>
         authorization === undefined ? tracked.certificateState() : 'current',
-      delegate: (verified) => {
-        let { certificateState } = trackCertificate(UNCHECKED, clock);
-        const claim = verified.then((found) => {
-          ({ certificateState } = trackCertificate(found ?? ownClaim, clock));
-          return found ?? ownClaim;
-        });
-        const credential = new Credential(claim, host);
-        return { credential, certificateState: () => certificateState() };
+      delegate: (method, verdict) => {
+        const settle = (claim: Claim = ownClaim): Claim => {
+          if (method === 'certificate') tracked = trackCertificate(claim, clock);
+          return claim;
+        };
+        return new Credential(verdict.then(settle), host);
       },
       credentialOf: (authorization) => {
         if (authorization === undefined) return withoutToken;

@@ -103,8 +103,8 @@ function pathOf(rpc: Rpc<never, unknown>): string {
   return `/${service?.typeName}/${rpc.name}`;
 }
 
-function dial({ port = clientPort, isAdmin = false, headers = {} as HeaderInit, options = {} }) {
-  const context = createSecureContext({ ...(isAdmin && admin), ca: authority.cert });
+function dial({ port = clientPort, isAdmin = false, files = {}, headers = {} as HeaderInit, options = {} }) {
+  const context = createSecureContext({ ...(isAdmin ? admin : files), ca: authority.cert });
   const client = new Client(`127.0.0.1:${port}`, credentials.createFromSecureContext(context), {
     'grpc.ssl_target_name_override': 'localhost',
     'grpc.enable_http_proxy': 0,
@@ -218,7 +218,7 @@ test('a tenant can use only its own keyspace, with a token in either header', as
   }
   for (const [client, expected] of [
     [dial({ headers: { ...alice, ...bob } }), DENIED],
-    [dial({ headers: bob }), DENIED],
+    [dial({ headers: { ...bob, 'matrixkv-keyspace': 'default' } }), DENIED],
     [dial({ port: boundPort, headers: alice }), DENIED],
     [dial({ headers: { ...alice, token: `${alice.token}x` } }), BAD_TOKEN],
     [dial({}), BAD_TOKEN],
@@ -290,6 +290,97 @@ test('Authenticate needs no valid credentials, and accepts only a small request'
   assert.deepEqual(await client.begin(authenticate, large).ended, TOO_LARGE);
 });
 
+test('credentials that reach one keyspace select it', async () => {
+  assert.deepEqual(await dial({ headers: bob }).get('who'), ['b']);
+  const files = await authority.issue('matrixkv://process-test/user/alice');
+  assert.deepEqual(await dial({ files }).get('who'), ['a']);
+});
+
+/** A keyspace with its own authority, whose name selects it, and with authentication enabled. */
+async function addTenant(name: string) {
+  const own = await TestAuthority.create(`${name}-etcd`);
+  const configure = async (settings: object) => {
+    const body = JSON.stringify(settings);
+    assert.equal((await https(`/v1/keyspaces/${name}/configure`, { body })).status, 200);
+  };
+  await https('/v1/keyspaces', { body: JSON.stringify({ name }) });
+  await configure({ authEnabled: true, clientAuthorities: own.cert });
+  const issue = async (commonName: string, changes = {}) => ({
+    ...(await own.issue('', { commonName, uris: [], hosts: [], ...changes })),
+    ca: authority.cert,
+  });
+  const headers = { 'matrixkv-keyspace': name };
+  return { configure, issue, headers, owner: dial({ isAdmin: true, headers }) };
+}
+
+test("a keyspace's own authority names its users, until it is removed", async () => {
+  const { configure, issue, headers, owner } = await addTenant('own');
+  // Kamaji's calls.
+  const { userAdd, roleAdd, roleGrantPermission, userGrantRole } = Auth.methods;
+  const perm = { permType: 2, key: utf8('/one/'), rangeEnd: utf8('/one0') } as const;
+  await owner.call(userAdd, { name: 'one', options: { noPassword: true } });
+  await owner.call(roleAdd, { name: 'one' });
+  await owner.call(roleGrantPermission, { name: 'one', perm });
+  await owner.call(userGrantRole, { user: 'one', role: 'one' });
+
+  const files = await issue('one');
+  const one = dial({ files });
+  await one.call(put, pair('/one/key', 'value'));
+  assert.deepEqual(await owner.get('/one/key'), ['value']);
+  assert.deepEqual(await one.begin(range, { key: utf8('/two/key') }).ended, DENIED);
+  const json = async (key: string) => {
+    const target = { host: '127.0.0.1', port: clientPort, path: '/v3/kv/range', method: 'POST' };
+    const sent = request({ ...files, ...target, agent: false, headers: { connection: 'keep-alive' } });
+    const [response] = await once(sent.end(JSON.stringify({ key: btoa(key) })), 'response');
+    await text(response);
+    return `${response.statusCode} ${response.headers.connection}`;
+  };
+  assert.deepEqual([await json('/one/key'), await json('/two/key')], ['200 keep-alive', '403 keep-alive']);
+
+  const namesake = await TestAuthority.create('own-etcd');
+  for (const rejected of [
+    await issue('one', { notAfter: Date.now() - 1000 }),
+    await issue('one', { notBefore: Date.now() + 3_600_000 }),
+    await namesake.issue('', { commonName: 'one', uris: [] }),
+  ]) {
+    const client = dial({ files: rejected, headers });
+    assert.deepEqual(await client.begin(range, { key: utf8('/one/key') }).ended, BAD_TOKEN);
+  }
+  await configure({ clientAuthorities: '' });
+  assert.deepEqual(await one.begin(range, { key: utf8('/one/key') }).ended, BAD_TOKEN);
+});
+
+test("a keyspace's root has no rights on anything else", async () => {
+  const { issue, headers, owner } = await addTenant('apart');
+  await owner.call(Auth.methods.userChangePassword, { name: 'root', password: 'toor' });
+  const login = { name: 'root', password: 'toor' };
+  const { token } = await dial({ headers }).call(Auth.methods.authenticate, login);
+  const tenants = [{ files: {}, headers: { authorization: `Bearer ${token}` } as HeaderInit }];
+  // The holder of the authority's key can put any name into a certificate.
+  for (const role of ['admin', 'node']) {
+    const files = await issue('root', { uris: [`matrixkv://process-test/${role}`] });
+    tenants.push({ files, headers: {} });
+  }
+  for (const { files, headers: own } of tenants) {
+    await dial({ files, headers: own }).call(Auth.methods.userList, {});
+    for (const name of ['a', 'default', 'absent']) {
+      const client = dial({ files, headers: { ...own, 'matrixkv-keyspace': name } });
+      assert.deepEqual(await client.begin(range, { key: utf8('who') }).ended, BAD_TOKEN);
+    }
+    for (const path of ['/v1/kv/who', '/v1/stores', '/v1/keyspaces/apart/users']) {
+      const target = { host: '127.0.0.1', port: clientPort, path, agent: false };
+      const sent = request({ ...files, ca: authority.cert, ...target, headers: own });
+      const [response] = await once(sent.end(), 'response');
+      assert.equal(response.statusCode, 401, await text(response));
+    }
+  }
+  const port = Number(nodes.peerAddress(0).split(':')[1]);
+  const { open } = dial({ port, files: tenants.at(-1)?.files ?? {} });
+  const peer = open(put, '/matrixkv.v1.Peer/Exchange');
+  peer.stream.end({});
+  assert.match((await peer.ended).details, /Only nodes of the cluster may call the peer service/);
+});
+
 test('an API token over plain text is rejected, even without --auth', () => {
   const clock = new SystemClock();
   const auth = new AuthCopies({ clock, local: () => undefined, fetch: () => assert.fail() });
@@ -325,7 +416,7 @@ test('errors have the code and the text of etcd', async () => {
   });
   const misnamed = dial({ isAdmin: true, headers: { 'matrixkv-keyspace': 'A' } });
   assert.match((await misnamed.begin(put, pair('k', 'v')).ended).details, /^A keyspace name must/);
-  for (const name of ['Cluster/MemberAdd', 'Maintenance/HashKV', 'Auth/RoleGrantPermission']) {
+  for (const name of ['Cluster/MemberAdd', 'Maintenance/HashKV']) {
     const { code, details } = await asAdmin.open(put, `/etcdserverpb.${name}`).ended;
     assert.equal(code, status.UNIMPLEMENTED);
     assert.match(details, new RegExp(`^MatrixKV does not implement ${name.split('/')[1]}: `));

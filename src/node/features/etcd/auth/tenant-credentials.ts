@@ -1,7 +1,7 @@
 // With `--auth`, admits a client that presents a keyspace's own token, or a certificate of its own
 // authority. Only the etcd API asks for these credentials, and each one reaches one keyspace.
 
-import type { ClientConnection, Delegated } from '../../../../lib/auth/access-control.ts';
+import type { ClientConnection } from '../../../../lib/auth/access-control.ts';
 import { type Denial, denial, type Proof } from '../../../../lib/auth/caller.ts';
 import type { Credential } from '../../../../lib/auth/credential.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
@@ -22,7 +22,8 @@ export interface TenantCredentialsOptions {
 /** A token, or else the certificate of the connection. */
 export type Presented = string | Certificate;
 
-interface Entry extends Delegated {
+interface Entry {
+  readonly credential: Credential;
   readonly since: number;
 }
 
@@ -48,26 +49,27 @@ export class TenantCredentials {
     this.#options = options;
   }
 
-  of(presented: Presented, keyspace: string): Delegated {
+  of(presented: Presented, keyspace: string): Credential {
     const { clock, client } = this.#options;
     const isToken = typeof presented === 'string';
     const key = isToken ? `${keyspace} ${presented}` : keyspace;
     const known = this.#known.get(key);
-    if (known !== undefined && this.#isUsable(known, isToken)) return known;
+    if (known !== undefined && this.#isUsable(known, isToken)) return known.credential;
     const identity = isToken ? tokenIdentity(presented, keyspace) : certificateIdentity(presented);
-    const verified = this.#verify(identity, keyspace, isToken ? 'token' : 'certificate');
-    const created = { ...client.delegate(verified), since: clock.now() };
-    identities.set(created.credential, identity);
-    this.#known.set(key, created);
+    const method = isToken ? 'token' : 'certificate';
+    const credential = client.delegate(method, this.#verify(identity, keyspace, method));
+    identities.set(credential, identity);
+    this.#known.set(key, { credential, since: clock.now() });
     forgetOldest(this.#known, CREDENTIALS_MAX);
-    return created;
+    return credential;
   }
 
   /** An outdated certificate stays so, because its client must connect again. */
-  #isUsable({ credential, certificateState, since }: Entry, isToken: boolean): boolean {
+  #isUsable({ credential, since }: Entry, isToken: boolean): boolean {
     if (credential.verification !== undefined || credential.hasPermissions) return true;
-    const isRecent = this.#options.clock.now() - since < REJECTION_KEPT_MS;
-    return isRecent || (!isToken && certificateState() === 'outdated');
+    const { clock, client } = this.#options;
+    if (clock.now() - since < REJECTION_KEPT_MS) return true;
+    return !isToken && client.certificateState() === 'outdated';
   }
 
   /** Undefined for a certificate that the keyspace rejects too. */
@@ -88,7 +90,9 @@ export class TenantCredentials {
       throw error;
     }
     const validity = identity.validityIn(state);
-    if (validity === undefined || clock.wallNow() < validity.notBefore) return rejected;
+    const now = clock.wallNow();
+    if (validity === undefined || now < validity.notBefore || now >= validity.notAfter)
+      return rejected;
     // This only admits the client. The replica that executes a call confirms its identity.
     const isTrusted = (): boolean => {
       const known = auth.known(keyspace);

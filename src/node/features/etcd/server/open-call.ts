@@ -4,7 +4,6 @@ import type {
   AccessControl,
   CertificateState,
   ClientConnection,
-  Delegated,
 } from '../../../../lib/auth/access-control.ts';
 import type { ClientSocket } from '../../../../lib/auth/caller.ts';
 import type { Credential } from '../../../../lib/auth/credential.ts';
@@ -81,15 +80,19 @@ export class CallOpener {
   }
 
   credentialOf(socket: EtcdSocket, headers: Headers): Credential {
+    const { client, tenants, foreign } = this.#connectionOf(socket);
     const authorization = authorizationOf(headers);
-    const tenant = this.#tenantOf(socket, headers, authorization);
-    return tenant?.credential ?? this.#connectionOf(socket).client.credentialOf(authorization);
+    // Only the selected keyspace can vouch for these.
+    const presented =
+      authorization === undefined
+        ? foreign?.certificate
+        : keyspaceIn(authorization) && tokenIn(authorization);
+    const keyspace = tenants && presented && this.validKeyspaceOf(socket, headers);
+    return keyspace ? tenants.of(presented, keyspace) : client.credentialOf(authorization);
   }
 
   certificateStateOf(socket: EtcdSocket, headers: Headers): CertificateState {
-    const authorization = authorizationOf(headers);
-    const tenant = authorization === undefined ? this.#tenantOf(socket, headers) : undefined;
-    return (tenant ?? this.#connectionOf(socket).client).certificateState(authorization);
+    return this.#connectionOf(socket).client.certificateState(authorizationOf(headers));
   }
 
   /** Undefined without an accepted certificate. */
@@ -159,16 +162,6 @@ export class CallOpener {
       checkToken,
       rejectExposed,
     };
-  }
-
-  /** Undefined unless only the selected keyspace can vouch for the caller. */
-  #tenantOf(socket: EtcdSocket, headers: Headers, authorization?: string): Delegated | undefined {
-    const { tenants, foreign } = this.#connectionOf(socket);
-    if (tenants === undefined) return undefined;
-    if (authorization !== undefined && keyspaceIn(authorization) === undefined) return undefined;
-    const presented = tokenIn(authorization) ?? foreign?.certificate;
-    const keyspace = presented && this.validKeyspaceOf(socket, headers);
-    return presented && keyspace ? tenants.of(presented, keyspace) : undefined;
   }
 
   #connectionOf(socket: EtcdSocket): Connection {
