@@ -205,6 +205,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'node/config': ['lib/kernel', 'lib/api'],
   'node/integrity/disk': ['lib/kernel'],
   'node/server': [
+    'lib/tls/chain.ts',
     'lib/retry/shared-timers.ts',
     'lib/grpc-server',
     'lib/collections',

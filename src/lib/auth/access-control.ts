@@ -34,7 +34,10 @@ export interface ClientConnection {
    * For a token or a certificate that another verifier checks. Its verdict on a certificate becomes
    * the state of the connection. Without one, the cluster's verdict counts.
    */
-  delegate(method: 'token' | 'certificate', verdict: Promise<Proof | Denial | undefined>): Credential;
+  delegate(
+    method: 'token' | 'certificate',
+    verdict: Promise<Proof | Denial | undefined>,
+  ): Credential;
 }
 
 /**

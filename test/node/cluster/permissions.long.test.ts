@@ -188,6 +188,7 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'DELETE /v1/keyspaces/{name}': ['admin'],
   'GET /v1/keyspaces/{name}/keys': ['admin'],
   'GET /v1/keyspaces/{name}/leases': ['admin'],
+  'GET /v1/keyspaces/{name}/users': ['admin'],
   'POST /v1/keyspaces/{name}/load': ['admin', '\0'.repeat(8)],
   'POST /v1/keyspaces/{name}/amend': ['admin', '\0'.repeat(8)],
   'GET /v1/keyspaces/{name}/loaded': ['admin'],
@@ -328,7 +329,7 @@ test('the user of a keyspace may read it, but neither change it nor see another'
   const token = await node.addUser('tenant', { type: 'keyspace', name: 'own' });
   const statusOf = async (path: string, method = 'GET') =>
     (await node.https(`/v1/keyspaces${path}`, { token, method })).status;
-  for (const path of ['', '/keys', '/leases'])
+  for (const path of ['', '/keys', '/leases', '/users'])
     assert.deepEqual([await statusOf(`/own${path}`), await statusOf(`/other${path}`)], [200, 403]);
   assert.deepEqual([await statusOf('?partial=true'), await statusOf('/own', 'DELETE')], [403, 403]);
 });

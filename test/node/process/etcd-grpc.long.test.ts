@@ -103,7 +103,13 @@ function pathOf(rpc: Rpc<never, unknown>): string {
   return `/${service?.typeName}/${rpc.name}`;
 }
 
-function dial({ port = clientPort, isAdmin = false, files = {}, headers = {} as HeaderInit, options = {} }) {
+function dial({
+  port = clientPort,
+  isAdmin = false,
+  files = {},
+  headers = {} as HeaderInit,
+  options = {},
+}) {
   const context = createSecureContext({ ...(isAdmin ? admin : files), ca: authority.cert });
   const client = new Client(`127.0.0.1:${port}`, credentials.createFromSecureContext(context), {
     'grpc.ssl_target_name_override': 'localhost',
@@ -330,12 +336,20 @@ test("a keyspace's own authority names its users, until it is removed", async ()
   assert.deepEqual(await one.begin(range, { key: utf8('/two/key') }).ended, DENIED);
   const json = async (key: string) => {
     const target = { host: '127.0.0.1', port: clientPort, path: '/v3/kv/range', method: 'POST' };
-    const sent = request({ ...files, ...target, agent: false, headers: { connection: 'keep-alive' } });
+    const sent = request({
+      ...files,
+      ...target,
+      agent: false,
+      headers: { connection: 'keep-alive' },
+    });
     const [response] = await once(sent.end(JSON.stringify({ key: btoa(key) })), 'response');
     await text(response);
     return `${response.statusCode} ${response.headers.connection}`;
   };
-  assert.deepEqual([await json('/one/key'), await json('/two/key')], ['200 keep-alive', '403 keep-alive']);
+  assert.deepEqual(
+    [await json('/one/key'), await json('/two/key')],
+    ['200 keep-alive', '403 keep-alive'],
+  );
 
   const namesake = await TestAuthority.create('own-etcd');
   for (const rejected of [

@@ -159,7 +159,7 @@ export interface KeyspaceService {
   ): Promise<KeyspacePage>;
   /** The current leases. Call it after the first page, so that it lacks only ended ones. */
   leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]>;
-  /** The users and roles with their password hashes, as an encoded `KeyspaceAuth`. Empty if none. */
+  /** An encoded `KeyspaceAuth`, with the password hashes. Empty without users and roles. */
   users(name: string, limit: ReadLimit): Promise<Uint8Array>;
   /**
    * Idempotent. A key whose lease was not loaded before or with it is skipped, because that lease

@@ -98,7 +98,7 @@ export class AuthCalls {
     return { header, enabled, authRevision: auth.record.revision + 1 };
   }
 
-  /** With `--auth`, the password may be a token of the cluster, which serves as etcd's token too. */
+  /** With `--auth`, the password may be a token of the cluster, which it then returns. */
   async authenticate(
     { name, password }: AuthenticateRequest,
     call: UnaryEtcdCall,

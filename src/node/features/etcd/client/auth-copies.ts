@@ -1,5 +1,5 @@
-// A node's copies of the users and roles of keyspaces (ADR 0076). A copy may be outdated, so it only
-// lets the node guess who a caller is. The replica that executes the call confirms the copy's tag.
+// A node's copies of the users and roles of keyspaces (ADR 0076). A copy may be outdated, so the
+// node only guesses who a caller is. The replica that executes the call confirms the copy's tag.
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
