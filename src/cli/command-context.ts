@@ -67,6 +67,8 @@ export function addGlobalOptions(program: Command): void {
 export interface Endpoints extends Target {
   /** True if the user specified the endpoints; false if they are defaults. */
   readonly isExplicit: boolean;
+  /** The directory of `ca` and `keyPair`. */
+  readonly tlsDirectory?: string;
 }
 
 /**
@@ -98,7 +100,7 @@ export async function endpointsOf(
   if (directory === undefined) return { endpoints, isExplicit, token };
   const ca = await findTrusted(directory);
   const keyPair = token === undefined ? await usableKeyPair(directory, context) : undefined;
-  return { endpoints, isExplicit, ca, keyPair, token };
+  return { endpoints, isExplicit, ca, keyPair, token, tlsDirectory: directory };
 }
 
 /** The certificates of the running local cluster are used only for that cluster's own addresses. */

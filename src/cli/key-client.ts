@@ -9,6 +9,7 @@ import { type CommandContext, endpointsOf, type GlobalOptions } from './command-
 import { CliError, EXIT_CODES } from './exit-codes.ts';
 import { isHttps, type Target, unreachableRemedy } from './http/endpoints.ts';
 import type { Keys } from './keys.ts';
+import type { KeyspaceKeys } from './keyspace/keyspace-keys.ts';
 
 export interface KeysOptions extends GlobalOptions {
   readonly keyspace?: string;
@@ -25,12 +26,21 @@ export async function withKeys<Value>(
   context: CommandContext,
   work: (kv: Keys, call: CallOptions) => Promise<Value>,
 ): Promise<Value> {
-  const { keyspace, timeout: timeoutMs, signal } = options;
+  const { keyspace } = options;
   if (keyspace === undefined) return await withClient(options, context, work);
+  return await withKeyspace({ ...options, keyspace }, context, (keys) => work(keys, {}));
+}
+
+export async function withKeyspace<Value>(
+  options: GlobalOptions & { readonly keyspace: string; readonly signal?: AbortSignal },
+  context: CommandContext,
+  work: (keys: KeyspaceKeys) => Promise<Value>,
+): Promise<Value> {
+  const { keyspace, timeout: timeoutMs, signal } = options;
   const target = await endpointsOf(options, context);
   const { KeyspaceKeys } = await import('./keyspace/keyspace-keys.ts');
   using keys = await KeyspaceKeys.open({ ...target, keyspace, timeoutMs, signal });
-  return await work(keys, {});
+  return await work(keys);
 }
 
 /** Calls `work` with a connected client and the remainder of the command's timeout. */

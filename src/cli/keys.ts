@@ -1,6 +1,6 @@
 // What a command needs to work on either the native keys or those of a keyspace.
 
-import type { CallOptions, Item, ScanOptions } from '../client/connect.ts';
+import type { CallOptions, Item, ScanOptions, WatchEvent } from '../client/connect.ts';
 import type { KeyRange } from '../lib/kernel/bytes.ts';
 
 /** The part of the client library that a keyspace offers too. */
@@ -31,4 +31,12 @@ export interface PutResults {
   readonly applied: boolean;
   /** One for each write, if the batch was not applied. */
   readonly results: readonly { readonly existed: boolean }[];
+}
+
+export type Change = Omit<WatchEvent, 'name' | 'text'>;
+
+export interface Changes {
+  readonly events: readonly Change[];
+  /** Undefined while the existing keys of a keyspace are listed. */
+  readonly token: string | undefined;
 }

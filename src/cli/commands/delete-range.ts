@@ -2,12 +2,12 @@
 
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
-import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
+import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';
-import { withClient } from '../key-client.ts';
+import { type KeysOptions, withClient, withKeyspace } from '../key-client.ts';
 
-export interface DeleteRangeOptions extends GlobalOptions {
+export interface DeleteRangeOptions extends KeysOptions {
   /** Absent with `--all`. */
   readonly prefix?: string;
   readonly dryRun?: boolean;
@@ -17,11 +17,23 @@ export async function runDeleteRange(
   options: DeleteRangeOptions,
   context: CommandContext,
 ): Promise<void> {
-  const { prefix, dryRun = false } = options;
+  const { prefix, keyspace, dryRun = false } = options;
   if (prefix === '') {
     throw new CliError('usage', 'The prefix is empty: to delete every key, use --all instead');
   }
-  const count = await withClient(options, context, (kv) => {
+  const count = await (keyspace === undefined
+    ? deleteNative(options, context)
+    : withKeyspace({ ...options, keyspace }, context, (kv) =>
+        kv.deletePrefix(prefix ?? '', dryRun),
+      ));
+  const keys = counted(count, 'key');
+  if (options.output === 'json') printJson(context.terminal, { count, dryRun });
+  else context.terminal.out(dryRun ? `Would delete ${keys}\n` : `OK, deleted ${keys}\n`);
+}
+
+function deleteNative(options: DeleteRangeOptions, context: CommandContext): Promise<number> {
+  const { prefix, dryRun = false } = options;
+  return withClient(options, context, (kv) => {
     if (dryRun) return kv.count({ prefix: prefix ?? '' });
     const range = prefix === undefined ? ({ all: true } as const) : { prefix };
     return interruptibly((signal) =>
@@ -30,9 +42,6 @@ export async function runDeleteRange(
       }),
     );
   });
-  const keys = counted(count, 'key');
-  if (options.output === 'json') printJson(context.terminal, { count, dryRun });
-  else context.terminal.out(dryRun ? `Would delete ${keys}\n` : `OK, deleted ${keys}\n`);
 }
 
 function withAdvice(error: unknown, signal: AbortSignal): unknown {

@@ -2,8 +2,10 @@
 
 import { type Command, Option } from 'commander';
 import type { Precondition, WriteResult } from '../../client/connect.ts';
+import { HIGHEST_REQUEST_LIMITS } from '../../lib/api/keyspace/request-limits.ts';
 import { VALUE_BYTES_CEILING } from '../../lib/api/kv/kv-limits.ts';
 import { describeVersion } from '../../lib/api/kv/kv-types.ts';
+import { utf8 } from '../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import {
   type CommandContext,
@@ -12,7 +14,13 @@ import {
   printJson,
 } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { type KeysOptions, keyspaceOption, withClient, withKeys } from '../key-client.ts';
+import {
+  type KeysOptions,
+  keyspaceOption,
+  withClient,
+  withKeys,
+  withKeyspace,
+} from '../key-client.ts';
 import { toKeyTtl, toLeaseId } from '../lifetime-options.ts';
 import { readLimited } from '../limited-input.ts';
 import { keyToJson } from '../output/key-json.ts';
@@ -24,7 +32,7 @@ export interface WriteOptions extends GlobalOptions {
   readonly ifPresent?: boolean;
 }
 
-interface SetOptions extends WriteOptions {
+interface SetOptions extends WriteOptions, KeysOptions {
   /** Milliseconds. */
   readonly ttl?: number;
   readonly lease?: string;
@@ -34,6 +42,9 @@ interface SetOptions extends WriteOptions {
 interface DeleteOptions extends WriteOptions, DeleteRangeOptions {
   readonly all?: boolean;
 }
+
+/** In hex, as etcdctl prints it. */
+const ETCD_LEASE_ID = /^-?(?!0+$)(?:[0-7][\da-f]{15}|[\da-f]{1,15})$/i;
 
 export function addKeyCommands(program: Command, context: CommandContext): void {
   const set = program
@@ -46,12 +57,13 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .option('--ttl <time>', 'delete the key after this time, such as 30s, 12h or 7d', toKeyTtl)
     .addOption(
       new Option('--lease <id>', 'delete the key when this lease ends')
-        .argParser(toLeaseId)
+        .argParser((text) => (ETCD_LEASE_ID.test(text) ? text : toLeaseId(text)))
         .conflicts('ttl'),
     )
     .addOption(
       new Option('--keep-ttl', 'keep the TTL or lease of the key').conflicts(['ttl', 'lease']),
     )
+    .addOption(keyspaceOption())
     .addHelpText('after', SET_EXAMPLES)
     .action((key: string, value: string, options: SetOptions) =>
       runSet({ key, value }, options, context),
@@ -76,6 +88,7 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .addOption(new Option('--all', 'delete every key').conflicts(['prefix', ...conditions]))
     .option('--dry-run', 'with --prefix or --all: count the keys, and delete none');
   addConditions(remove)
+    .addOption(keyspaceOption())
     .addHelpText('after', DELETE_EXAMPLES)
     .action((key: string | undefined, options: DeleteOptions) => {
       if ((key !== undefined) === (options.prefix !== undefined || options.all === true)) {
@@ -105,7 +118,7 @@ Examples:
   mkv get greeting -o json               include the version, and the remaining TTL if there is one`;
 
 const DELETE_EXAMPLES = `
-Deleting by prefix is not atomic, and a key that is written meanwhile may remain.
+Deleting native keys by prefix is not atomic, and a key that is written meanwhile may remain.
 
 Examples:
   mkv delete greeting
@@ -137,20 +150,44 @@ async function runSet(
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
-  const limit = { bytesMax: VALUE_BYTES_CEILING, what: 'The value on standard input' };
-  const bytes = value === '-' ? await readLimited(terminal.input(), limit) : value;
-  const result = await withClient(options, context, (kv, call) =>
-    kv.put(key, bytes, {
-      ...call,
-      ...conditionOf(options),
-      ttlMs: options.ttl,
-      lease: options.lease,
-      keepTtl: options.keepTtl,
-    }),
-  );
+  const { keyspace, ttl: ttlMs, lease, keepTtl } = options;
+  checkLifetime(options);
+  const bytesMax =
+    keyspace === undefined ? VALUE_BYTES_CEILING : HIGHEST_REQUEST_LIMITS.maxRequestBytes;
+  const limit = { bytesMax, what: 'The value on standard input' };
+  const bytes = value === '-' ? await readLimited(terminal.input(), limit) : utf8(value);
+  const common = { ...conditionOf(options), keepTtl };
+  const result = await (keyspace === undefined
+    ? withClient(options, context, (kv, call) =>
+        kv.put(key, bytes, { ...call, ...common, ttlMs, lease }),
+      )
+    : withKeyspace({ ...options, keyspace }, context, (kv) =>
+        kv.put({
+          ...common,
+          key: utf8(key),
+          value: bytes,
+          ttlSeconds: ttlMs && ttlMs / 1000,
+          lease: lease === undefined ? undefined : fromHex(lease),
+        }),
+      ));
   const { version, existed } = applied(result);
   if (options.output === 'json') printJson(terminal, { key, version, existed });
   else terminal.out(`OK, version ${version}${existed ? '' : ' (new key)'}\n`);
+}
+
+function checkLifetime({ keyspace, ttl = 0, lease }: SetOptions): void {
+  if (keyspace !== undefined && ttl % 1000 !== 0)
+    throw new CliError('usage', 'In a keyspace, --ttl takes whole seconds, such as 30s');
+  if (lease === undefined || ETCD_LEASE_ID.test(lease) === (keyspace !== undefined)) return;
+  const program = keyspace === undefined ? 'mkv' : 'etcdctl';
+  throw new CliError(
+    'usage',
+    `--lease is invalid. Use the id that \`${program} lease grant\` printed.`,
+  );
+}
+
+function fromHex(text: string): bigint {
+  return text.startsWith('-') ? -fromHex(text.slice(1)) : BigInt(`0x${text}`);
 }
 
 async function runGet(key: string, options: KeysOptions, context: CommandContext): Promise<void> {
@@ -166,13 +203,17 @@ async function runGet(key: string, options: KeysOptions, context: CommandContext
 
 async function runDelete(
   key: string,
-  options: WriteOptions,
+  options: DeleteOptions,
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
-  const result = await withClient(options, context, (kv, call) =>
-    kv.delete(key, { ...call, ...conditionOf(options) }),
-  );
+  const { keyspace } = options;
+  const condition = conditionOf(options);
+  const result = await (keyspace === undefined
+    ? withClient(options, context, (kv, call) => kv.delete(key, { ...call, ...condition }))
+    : withKeyspace({ ...options, keyspace }, context, (kv) =>
+        kv.delete({ key: utf8(key), ...condition }),
+      ));
   const { version, existed } = applied(result);
   if (options.output === 'json') printJson(terminal, { key, version, existed });
   else terminal.out(existed ? 'OK, deleted\n' : 'OK, it was not there\n');

@@ -15,7 +15,15 @@ import { type CommandContext, type GlobalOptions, printJson } from '../command-c
 import { CliError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
+import {
+  type AuthOptions,
+  addAuthOptions,
+  authSettingsOf,
+  describeAuth,
+  warnAboutAuth,
+} from './auth-options.ts';
 import { addCopyCommand } from './copy-command.ts';
+import { connectionAdvice, etcdctlCommand } from './etcdctl-command.ts';
 import { warnIfFull } from './full-warning.ts';
 import {
   addSettingsOptions,
@@ -37,7 +45,9 @@ const STATUS_HEADS = ['NAME', 'STATE', 'REVISION', 'KEYS', 'LEASES', 'SIZE', 'QU
 const USAGE_HEADS = ['REQUESTS', 'THREAD', 'MEMORY', 'WATCHES'];
 const LIMIT_HEADS = ['MAX-REQUEST', 'MAX-OPS', 'INDEX', 'FULL'];
 
-interface SetOptions extends SettingsOptions {
+interface CreateOptions extends SettingsOptions, AuthOptions {}
+
+interface SetOptions extends CreateOptions {
   readonly readOnly?: boolean;
 }
 
@@ -50,17 +60,23 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .command('keyspace')
     .description('create, list, change, delete or copy the keyspaces of the etcd API')
     .addHelpText('after', HELP);
-  addSettingsOptions(keyspace.command('create'))
+  addAuthOptions(addSettingsOptions(keyspace.command('create')))
     .description('create an empty keyspace')
     .argument('<name>', 'lowercase letters, digits and hyphens')
-    .action((name: string, options: SettingsOptions) => runCreate(name, options, context));
+    .action((name: string, options: CreateOptions) => runCreate(name, options, context));
+  keyspace
+    .command('show')
+    .description('show a keyspace, and the etcdctl command that reaches it')
+    .argument('<name>', 'the keyspace')
+    .action((name: string, options: GlobalOptions) => runShow(name, options, context));
   keyspace
     .command('list')
     .description('list the keyspaces with their state, size, settings and usage')
     .action((options: GlobalOptions) => runList(options, context));
-  addSettingsOptions(keyspace.command('set'))
+  addAuthOptions(addSettingsOptions(keyspace.command('set')))
     .description('change the settings of a keyspace, or stop its writes')
     .argument('<name>', 'the keyspace')
+    .option('--no-client-ca', 'remove these authorities')
     .option('--read-only', 'stop all writes, lease expiries and compactions')
     .option('--no-read-only', 'allow them again')
     .action((name: string, options: SetOptions) => runSet(name, options, context));
@@ -86,15 +102,48 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
 
 async function runCreate(
   name: string,
-  options: SettingsOptions,
+  options: CreateOptions,
   context: CommandContext,
 ): Promise<void> {
   const request = { name: checkKeyspaceName(name), ...settingsOf(options) };
-  const { service, limit } = await keyspacesOf(options, context);
-  const status = await service.create(request, limit());
-  warnIfFull(status, context.terminal);
-  if (options.output === 'json') return printJson(context.terminal, status);
-  context.terminal.out(`OK, created keyspace ${name} with ${describeSettings(status)}\n`);
+  const { terminal } = context;
+  const auth = await authSettingsOf(options);
+  const { service, limit, target } = await keyspacesOf(options, context);
+  let status = await service.create(request, limit());
+  if (Object.keys(auth).length > 0)
+    status = await service.configure({ name, ...auth }, limit()).catch((error: unknown) => {
+      const { kind, message, code } = CliError.from(error);
+      const state = `Keyspace ${name} was created, but may lack its authentication settings`;
+      throw new CliError(kind, `${state} (${message}): use \`mkv keyspace set\``, code);
+    });
+  warnIfFull(status, terminal);
+  warnAboutAuth(status, options, terminal);
+  if (options.output === 'json')
+    return printJson(terminal, { ...status, etcdctl: etcdctlCommand(status, target) });
+  terminal.out(`OK, created keyspace ${name} with ${describeSettings(status)}\n`);
+  terminal.note(connectionAdvice(status, target));
+}
+
+async function runShow(
+  name: string,
+  options: GlobalOptions,
+  context: CommandContext,
+): Promise<void> {
+  const { terminal } = context;
+  const { service, limit, target } = await keyspacesOf(options, context);
+  const status = await service.status(name, limit());
+  warnAboutLimits(status, terminal);
+  noteReplacement(status, terminal);
+  if (options.output === 'json')
+    return printJson(terminal, { ...status, etcdctl: etcdctlCommand(status, target) });
+  const cells = [...statusCells(status), ...limitCells(status)];
+  const lines = [
+    formatTable([...STATUS_HEADS, ...LIMIT_HEADS], [cells]),
+    `etcd authentication: ${describeAuth(status)}`,
+    ...(status.auth?.clientAuthorities ?? []).map((one) => `Client CA: SHA-256 ${one}`),
+    connectionAdvice(status, target),
+  ];
+  terminal.out(`${lines.join('\n')}\n`);
 }
 
 async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
@@ -125,11 +174,16 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
         one.phase === 'unavailable' ? one : { ...one, ...usage(one), full: one.full },
       ),
     );
-  const heads = [...STATUS_HEADS, ...USAGE_HEADS, ...LIMIT_HEADS];
+  const heads = [...STATUS_HEADS, ...USAGE_HEADS, ...LIMIT_HEADS, 'ETCD-AUTH'];
   const rows = all.map((one) =>
     one.phase === 'unavailable'
       ? [one.name, one.phase, ...heads.slice(2).map(() => '')]
-      : [...statusCells(one), ...usageCells(usage(one)), ...limitCells(one)],
+      : [
+          ...statusCells(one),
+          ...usageCells(usage(one)),
+          ...limitCells(one),
+          one.auth?.enabled === true ? 'on' : 'off',
+        ],
   );
   terminal.out(formatTable(heads, rows));
 }
@@ -169,18 +223,26 @@ function usageCells(usage: KeyspaceUsage | undefined): readonly (string | number
 
 async function runSet(name: string, options: SetOptions, context: CommandContext): Promise<void> {
   const { readOnly } = options;
-  const settings = { ...settingsOf(options), ...(readOnly !== undefined && { readOnly }) };
+  const settings = {
+    ...settingsOf(options),
+    ...(await authSettingsOf(options)),
+    ...(readOnly !== undefined && { readOnly }),
+  };
   if (Object.keys(settings).length === 0) {
-    const flags = '--quota, --retention, --max-request-bytes, --max-txn-ops or --read-only';
+    const flags =
+      '--quota, --retention, --max-request-bytes, --max-txn-ops, --etcd-auth, --client-ca or --read-only';
     throw new CliError('usage', `Nothing to change: pass ${flags}`);
   }
   const { service, limit } = await keyspacesOf(options, context);
   const status = await service.configure({ name, ...settings }, limit());
   warnAboutLimits(status, context.terminal);
+  warnAboutAuth(status, options, context.terminal);
   if (options.output === 'json') return printJson(context.terminal, status);
   const access = status.readOnly === true ? 'read-only' : 'writable';
   const mode = status.readOnly === true || readOnly === false ? `is ${access}, and ` : '';
   context.terminal.out(`OK, keyspace ${name} ${mode}has ${describeSettings(status)}\n`);
+  if ((options.etcdAuth ?? options.clientCa) !== undefined)
+    context.terminal.out(`etcd authentication: ${describeAuth(status)}\n`);
 }
 
 function deletion(method: 'delete' | 'giveUp', context: CommandContext) {

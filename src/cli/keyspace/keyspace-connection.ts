@@ -1,10 +1,20 @@
-// Sends etcd's KV calls for one keyspace to the first node that responds. A write is retried only
+// Sends etcd's calls for one keyspace to the first node that responds. A write is retried only
 // if it certainly had no effect.
 
+import { must } from '../../lib/kernel/assert.ts';
 import { SystemClock, sleep } from '../../lib/kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../lib/kernel/errors.ts';
-import { KV } from '../../lib/wire/gen/etcd/rpc_pb.ts';
-import { UnaryChannel, type UnaryMethod } from '../../lib/wire/grpc/unary-channel.ts';
+import {
+  KV,
+  Watch,
+  type WatchRequestInit,
+  type WatchResponse,
+} from '../../lib/wire/gen/etcd/rpc_pb.ts';
+import {
+  type CallStream,
+  UnaryChannel,
+  type UnaryMethod,
+} from '../../lib/wire/grpc/unary-channel.ts';
 import { NotTlsError } from '../../lib/wire/tcp/connector.ts';
 import { trustOnly } from '../../lib/wire/tcp/server-trust.ts';
 import { headersFor } from '../../node/features/etcd/select-keyspace.ts';
@@ -26,7 +36,7 @@ const ATTEMPT_MS_MIN = 500;
 const NOT_CONNECTED = /^No connection established\. Last error: (?:Error: )?|^(?=Name resolution)/;
 /** A node has rejected the call before it started. */
 const REJECTED = /^etcdserver: (?:no leader|too many requests)$/;
-const TRANSIENT: readonly ErrorCode[] = ['UNAVAILABLE', 'TIMEOUT'];
+export const TRANSIENT: readonly ErrorCode[] = ['UNAVAILABLE', 'TIMEOUT'];
 
 export class KeyspaceConnection implements Disposable {
   readonly #options: ConnectionOptions;
@@ -53,11 +63,11 @@ export class KeyspaceConnection implements Disposable {
   async call<Init, Response>(
     method: UnaryMethod<Init, Response>,
     request: NoInfer<Init>,
+    { typeName: service }: { readonly typeName: string } = KV,
   ): Promise<Response> {
     const { keyspace, endpoints, signal } = this.#options;
     const isRead = method.name === KV.methods.range.name;
-    const token = await this.#options.token?.();
-    const headers = { ...headersFor(keyspace), ...(token && { token }) };
+    const headers = await this.#headers();
     const deadline = this.#clock.now() + this.#options.timeoutMs;
     for (;;) {
       const channels = this.#channels;
@@ -69,7 +79,7 @@ export class KeyspaceConnection implements Disposable {
         const share = isRead && channel !== channels.at(-1) ? 0.5 : 1;
         const timeoutMs = Math.max(ATTEMPT_MS_MIN, share * (deadline - this.#clock.now()));
         try {
-          return await channel.call(method, { service: KV.typeName, request, headers, timeoutMs });
+          return await channel.call(method, { service, request, headers, timeoutMs });
         } catch (thrown) {
           const error = MatrixError.from(thrown);
           const { code, text } = error;
@@ -87,6 +97,20 @@ export class KeyspaceConnection implements Disposable {
       }
       await sleep(this.#clock, ROUND_PAUSE_MS);
     }
+  }
+
+  /** Each stream uses the next node. It fails if a response is later than expected. */
+  async watch(expectedMs: number): Promise<CallStream<WatchRequestInit, WatchResponse>> {
+    const headers = { ...(await this.#headers()), hasleader: 'true' };
+    const channel = must(this.#channels[0], 'A connection has an endpoint');
+    this.#channels = [...this.#channels.slice(1), channel];
+    const timeoutMs = expectedMs + this.#options.timeoutMs;
+    return channel.stream(Watch.methods.watch, { service: Watch.typeName, headers, timeoutMs });
+  }
+
+  async #headers(): Promise<Readonly<Record<string, string>>> {
+    const token = await this.#options.token?.();
+    return { ...headersFor(this.#options.keyspace), ...(token && { token }) };
   }
 
   [Symbol.dispose](): void {
@@ -118,6 +142,14 @@ function explain(cause: MatrixError, keyspace: string): MatrixError {
     const remedy = `raise its limit with \`mkv keyspace set ${keyspace} --max-request-bytes\``;
     return as(cause.code, `The request is too large for keyspace ${keyspace}: ${remedy}`);
   }
+  if (cause.text.endsWith('user name is empty')) {
+    const remedy = `use etcdctl as \`mkv keyspace show ${keyspace}\` prints it, or \`mkv keyspace set ${keyspace} --etcd-auth off\``;
+    return as('UNAUTHENTICATED', `Keyspace ${keyspace} requires one of its etcd users: ${remedy}`);
+  }
+  if (cause.text.endsWith('key not found'))
+    return as('NOT_FOUND', 'Key not found: in a keyspace, --keep-ttl needs an existing key');
+  if (cause.text.endsWith('lease not found'))
+    return as('NOT_FOUND', `Keyspace ${keyspace} has no such lease`);
   switch (cause.code) {
     case 'HISTORY_GONE':
       return as(

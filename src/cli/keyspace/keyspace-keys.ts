@@ -1,14 +1,16 @@
-// The keys of a keyspace, behind the calls of the client library that `mkv get`, `scan`, `export`
-// and `import` use.
+// The keys of a keyspace, behind the calls of the client library that the commands use.
 
+import type { WriteResult } from '../../client/connect.ts';
 import type { KeyspaceKey } from '../../lib/api/keyspace/keyspace-service.ts';
 import { DEFAULT_REQUEST_LIMITS } from '../../lib/api/keyspace/request-limits.ts';
-import { utf8 } from '../../lib/kernel/bytes.ts';
+import { prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { Compare_CompareTarget, KV } from '../../lib/wire/gen/etcd/rpc_pb.ts';
-import type { Keys, Put, PutResults, StoredKey } from '../keys.ts';
+import type { Changes, Keys, Put, PutResults, StoredKey } from '../keys.ts';
 import { type ConnectionOptions, KeyspaceConnection } from './keyspace-connection.ts';
-import { type RangeQuery, rangePages, ZERO } from './range-pages.ts';
+import { type WatchQuery, watchKeyspace } from './keyspace-watch.ts';
+import { deleteKey, type KeyPut, type KeyWrite, putKey } from './keyspace-writes.ts';
+import { etcdRangeOf, type RangeQuery, rangePages, ZERO } from './range-pages.ts';
 
 const ABSENT = {
   target: Compare_CompareTarget.VERSION,
@@ -37,6 +39,25 @@ export class KeyspaceKeys implements Keys, Disposable {
   async get(key: string): Promise<StoredKey | undefined> {
     const { kvs } = await this.#connection.call(KV.methods.range, { key: utf8(key) });
     return kvs.map(toStoredKey)[0];
+  }
+
+  put(put: KeyPut): Promise<WriteResult> {
+    return putKey(this.#connection, put);
+  }
+
+  delete(write: KeyWrite): Promise<WriteResult> {
+    return deleteKey(this.#connection, write);
+  }
+
+  /** Deletes the keys in one revision, and returns their number. A dry run only counts them. */
+  async deletePrefix(prefix: string, dryRun: boolean): Promise<number> {
+    const range = etcdRangeOf({ start: utf8(prefix), end: prefixEnd(utf8(prefix)) });
+    if (!dryRun) return (await this.#connection.call(KV.methods.deleteRange, range)).deleted;
+    return (await this.#connection.call(KV.methods.range, { ...range, countOnly: true })).count;
+  }
+
+  watch(query: WatchQuery): AsyncIterable<Changes> {
+    return watchKeyspace(this.#connection, query);
   }
 
   /** Reads one revision. */

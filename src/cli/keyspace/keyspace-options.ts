@@ -14,9 +14,13 @@ import {
 } from '../../lib/api/keyspace/request-limits.ts';
 import type { WaitLimit } from '../../lib/kernel/budget.ts';
 import { parseSize } from '../../lib/kernel/quantity.ts';
-import { type CommandContext, endpointsOf, type GlobalOptions } from '../command-context.ts';
+import {
+  type CommandContext,
+  type Endpoints,
+  endpointsOf,
+  type GlobalOptions,
+} from '../command-context.ts';
 import { Api } from '../http/api.ts';
-import type { Target } from '../http/endpoints.ts';
 import { HttpCaller } from '../http/http-caller.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { httpKeyspaceService } from './http-keyspaces.ts';
@@ -69,7 +73,7 @@ export function settingsOf(options: SettingsOptions): Partial<KeyspaceSettings> 
 export async function keyspacesOf(
   options: GlobalOptions,
   context: CommandContext,
-): Promise<Keyspaces & { readonly api: Api; readonly target: Target }> {
+): Promise<Keyspaces & { readonly api: Api; readonly target: Endpoints }> {
   const clock = { now: () => performance.now() };
   const target = await endpointsOf(options, context);
   return {

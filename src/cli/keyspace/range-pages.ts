@@ -29,14 +29,21 @@ const PAGE_BYTES = 4 * 1024 * 1024;
 const PAGE_KEYS_FIRST = 16;
 const PAGE_KEYS_MAX = 2000;
 
+export function etcdRangeOf({ start = EMPTY, end = EMPTY }: Partial<KeyRange>): {
+  readonly key: Uint8Array;
+  readonly rangeEnd: Uint8Array;
+} {
+  return { key: start.length > 0 ? start : ZERO, rangeEnd: end.length > 0 ? end : ZERO };
+}
+
 /** Yields at least one page. Fails with HISTORY_GONE if the revision is compacted. */
 export async function* rangePages(
   read: (request: RangeRequestInit) => Promise<RangeResponse>,
   query: RangeQuery,
 ): AsyncGenerator<Page> {
-  const { start = EMPTY, end = EMPTY, reverse = false, keysOnly } = query;
+  const { reverse = false, keysOnly } = query;
   const sortOrder = reverse ? RangeRequest_SortOrder.DESCEND : RangeRequest_SortOrder.NONE;
-  let [key, rangeEnd] = [start.length > 0 ? start : ZERO, end.length > 0 ? end : ZERO];
+  let { key, rangeEnd } = etcdRangeOf(query);
   let { revision = 0, limit: left = Number.POSITIVE_INFINITY } = query;
   let pageKeys = PAGE_KEYS_FIRST;
   for (;;) {

@@ -4,6 +4,7 @@
 import { join } from 'node:path';
 import { must } from '../../lib/kernel/assert.ts';
 import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
+import { shellWord } from '../output/shell-word.ts';
 import { formatTable } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
@@ -187,10 +188,6 @@ export function startCommand(directory: string, ...words: readonly string[]): st
 export function directoryFlag(directory: string): string {
   if (directory === DEFAULT_DIRECTORY) return '';
   return ` --dir ${shellWord(directory)}`;
-}
-
-function shellWord(path: string): string {
-  return /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
 
 /** Empty for the cluster that commands find by default. */

@@ -4,16 +4,16 @@
 
 import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
-import type { WatchEvent } from '../../client/connect.ts';
 import { view } from '../../lib/kernel/bytes.ts';
 import { CliError } from '../exit-codes.ts';
 import type { Interrupts } from '../interrupts.ts';
+import type { Change } from '../keys.ts';
 import type { Environment } from '../output/terminal.ts';
 import { type CommandLine, describeStartFailure, spawnCommand } from '../user-command.ts';
 import { quoted } from './event-lines.ts';
 
 /** Rejects unless the command exits with code 0. */
-export async function runForEvent(event: WatchEvent, options: EventCommand): Promise<void> {
+export async function runForEvent(event: Change, options: EventCommand): Promise<void> {
   const { code, signal } = await untilExited(event, options).catch((error: unknown) => {
     throw commandFailed(describeStartFailure(options.commandLine, error));
   });
@@ -32,7 +32,7 @@ export interface EventCommand {
 }
 
 async function untilExited(
-  event: WatchEvent,
+  event: Change,
   { commandLine, environment, interrupts, note }: EventCommand,
 ): Promise<{ readonly code: number | null; readonly signal: string | null }> {
   const env = { ...environment, ...variablesOf(event) };
@@ -53,7 +53,7 @@ async function untilExited(
 }
 
 /** Always sets all variables, so that none is inherited from an enclosing watch. */
-function variablesOf({ type, key, version, isInitial, isExpired }: WatchEvent): Environment {
+function variablesOf({ type, key, version, isInitial, isExpired }: Change): Environment {
   const encoding = isUtf8(key) && !key.includes(0) ? 'utf8' : 'base64';
   return {
     MATRIXKV_WATCH_TYPE: type,

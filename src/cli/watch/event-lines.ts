@@ -2,12 +2,12 @@
 // neither format passes on a character that could control a terminal or forge a line.
 
 import { isUtf8 } from 'node:buffer';
-import type { WatchEvent } from '../../client/connect.ts';
 import { toHex, view } from '../../lib/kernel/bytes.ts';
+import type { Change } from '../keys.ts';
 import { bytesToJson } from '../output/byte-json.ts';
 
 /** `expire` needs a flag, because programs that read these lines expect `delete`. */
-export function textLine(event: WatchEvent, flags: { readonly showExpiry?: boolean }): string {
+export function textLine(event: Change, flags: { readonly showExpiry?: boolean }): string {
   const { type, key, value, version, isInitial, isExpired } = event;
   const change = isExpired && flags.showExpiry ? 'expire' : type;
   const head = `${isInitial ? 'initial' : change} ${version} ${quoted(key)}`;
@@ -15,7 +15,7 @@ export function textLine(event: WatchEvent, flags: { readonly showExpiry?: boole
 }
 
 /** With `token`, a reader can resume after this line even if `mkv` is killed. */
-export function jsonLine(event: WatchEvent, token: string | undefined): string {
+export function jsonLine(event: Change, token: string | undefined): string {
   const { type, key, value, version, isInitial, isExpired } = event;
   const bytes = bytesToJson(type === 'delete' ? { key } : { key, value });
   const marks = { ...(isInitial && { initial: true }), ...(isExpired && { expired: true }) };

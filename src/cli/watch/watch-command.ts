@@ -3,17 +3,18 @@
 // command costs no memory.
 
 import { type Command, Option } from 'commander';
-import type { Client, WatchBatch, WatchedRange } from '../../client/connect.ts';
-import type { CommandContext, GlobalOptions } from '../command-context.ts';
+import type { Client, WatchedRange } from '../../client/connect.ts';
+import type { CommandContext } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { interruptibly, listenForInterrupts } from '../interrupts.ts';
-import { withClient } from '../key-client.ts';
+import { type KeysOptions, keyspaceOption, withClient, withKeyspace } from '../key-client.ts';
+import type { Changes } from '../keys.ts';
 import type { CommandLine } from '../user-command.ts';
 import { runForEvent } from './event-command.ts';
 import { jsonLine, textLine } from './event-lines.ts';
 import { parseOperands, type RangeOptions } from './watch-arguments.ts';
 
-interface WatchOptions extends GlobalOptions, RangeOptions {
+interface WatchOptions extends KeysOptions, RangeOptions {
   readonly initial?: boolean;
   readonly token?: string;
   readonly showExpiry?: boolean;
@@ -24,10 +25,12 @@ interface WatchRun extends CommandContext {
   readonly options: WatchOptions;
 }
 
+type Source = (signal: AbortSignal) => AsyncIterable<Changes>;
+
 interface Consumer {
   readonly signal: AbortSignal;
   /** `lost` ends the watch without a token, because it is unknown what the reader has received. */
-  readonly handle: (batch: WatchBatch) => Promise<'handled' | 'lost'>;
+  readonly handle: (batch: Changes) => Promise<'handled' | 'lost'>;
 }
 
 const EXAMPLES = `
@@ -73,19 +76,36 @@ export function addWatchCommand(
     .option('--initial', 'print the existing keys first; no effect with --token')
     .option('--token <token>', 'continue where an earlier watch of the same keys stopped')
     .option('--show-expiry', 'print the type expire instead of delete for a key that has expired')
+    .addOption(keyspaceOption().conflicts('showExpiry'))
     .addHelpText('after', EXAMPLES)
     .action((_key: unknown, _commandLine: unknown, options: WatchOptions, { args }: Command) => {
       const { keys, commandLine } = parseOperands(args, { ...options, argv });
       const run = { ...context, keys, options };
-      return withClient(options, context, (kv) =>
+      const consume = (source: Source): Promise<void> =>
         commandLine === undefined
-          ? printChanges(kv, run)
-          : runCommands(kv, { ...run, commandLine }),
+          ? printChanges(source, run)
+          : runCommands(source, { ...run, commandLine });
+      const { keyspace, initial, token } = options;
+      if (keyspace === undefined)
+        return withClient(options, context, (kv) =>
+          consume((signal) => watchNative(kv, run, signal)),
+        );
+      return withKeyspace({ ...options, keyspace }, context, (kv) =>
+        consume((signal) => kv.watch({ keys, initial, token, signal })),
       );
     });
 }
 
-function printChanges(kv: Client, run: WatchRun): Promise<void> {
+async function* watchNative(
+  kv: Client,
+  { keys, options }: WatchRun,
+  signal: AbortSignal,
+): AsyncGenerator<Changes> {
+  await using watch = kv.watch({ ...keys, initial: options.initial, token: options.token, signal });
+  yield* watch.batches();
+}
+
+function printChanges(source: Source, run: WatchRun): Promise<void> {
   const { options, terminal } = run;
   const handle: Consumer['handle'] = async ({ events, token }) => {
     const lines = events.map((event, at) =>
@@ -96,11 +116,11 @@ function printChanges(kv: Client, run: WatchRun): Promise<void> {
     if (lines.length > 0) terminal.out(lines.join(''));
     return (await terminal.flush()) === undefined ? 'handled' : 'lost';
   };
-  return interruptibly((signal) => follow(kv, { ...run, signal, handle }));
+  return interruptibly((signal) => follow(source, { ...run, signal, handle }));
 }
 
 async function runCommands(
-  kv: Client,
+  source: Source,
   run: WatchRun & { readonly commandLine: CommandLine },
 ): Promise<void> {
   const interrupts = listenForInterrupts(process, () => performance.now());
@@ -113,20 +133,21 @@ async function runCommands(
     return 'handled';
   };
   try {
-    await follow(kv, { ...run, signal: interrupts.stop, handle });
+    await follow(source, { ...run, signal: interrupts.stop, handle });
   } finally {
     interrupts.close();
   }
 }
 
-async function follow(kv: Client, run: WatchRun & Consumer): Promise<void> {
-  const { keys, options, signal, handle } = run;
-  await using watch = kv.watch({ ...keys, initial: options.initial, token: options.token, signal });
+async function follow(source: Source, run: WatchRun & Consumer): Promise<void> {
+  const { signal, handle } = run;
+  let hasStarted = false;
   /** Covers only events that are handled. */
   let handled: string | undefined;
   try {
-    for await (const batch of watch.batches()) {
-      if (handled === undefined) noteForPeople('Watching. Ctrl-C stops', run);
+    for await (const batch of source(signal)) {
+      if (!hasStarted) noteForPeople('Watching. Ctrl-C stops', run);
+      hasStarted = true;
       if ((await handle(batch)) === 'lost') return;
       handled = batch.token;
     }

@@ -107,7 +107,7 @@ test('a keyspace is created, changed, listed and deleted', async () => {
   await node.ok(['keyspace', 'set', 'shop', '--retention', '90m']);
   assert.match(
     await node.ok(['keyspace', 'list']),
-    /^shop +open +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0 +1.5 MiB +128 +0% +no$/m,
+    /^shop +open +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0 +1.5 MiB +128 +0% +no +off$/m,
   );
   await fails(['keyspace', 'delete', 'shop'], 2, /pass --yes/);
   assert.equal((await statusOf('shop')).phase, 'open');
@@ -137,7 +137,7 @@ test('the status and the keyspace commands name a full keyspace, and still succe
   await fetch(`${node.url}/v3/kv/put`, { method: 'POST', headers, body });
   const warning = /arning: keyspace shop is full because its size has reached the quota/;
   const list = await node.mkv(['keyspace', 'list']);
-  assert.match(list.out, /^shop +open .* 0% +quota$/m);
+  assert.match(list.out, /^shop +open .* 0% +quota +off$/m);
   assert.match(list.notes, warning);
   assert.deepEqual((await statusOf('shop')).full, ['quota']);
   assert.match((await node.mkv(['keyspace', 'set', 'shop', '--quota', '65KiB'])).notes, warning);
@@ -171,7 +171,7 @@ test('the list and the metrics show the usage of a keyspace until it is deleted'
   assert.equal(watches, 0);
   assert.match(
     await node.ok(['keyspace', 'list']),
-    /RETENTION +REQUESTS +THREAD +MEMORY +WATCHES +MAX-REQUEST +MAX-OPS +INDEX +FULL\n/,
+    /RETENTION +REQUESTS +THREAD +MEMORY +WATCHES +MAX-REQUEST +MAX-OPS +INDEX +FULL +ETCD-AUTH\n/,
   );
   const series = async () =>
     (await (await fetch(`${node.url}/metrics`)).text()).match(/^\w+(?={keyspace="default"})/gm);

@@ -15,6 +15,8 @@ export interface EtcdCall {
   readonly origin: string;
   /** The keyspace that the client's header names, which it would send to other nodes too. */
   readonly keyspaceHeader?: string | undefined;
+  /** The port serves no other keyspace. */
+  readonly isBound?: boolean;
   /** The server aborts it when the client goes away or its deadline passes, and at shutdown. */
   readonly signal: AbortSignal;
   /** The client has sent `hasleader: true`, and prefers an error to waiting for a leader. */

@@ -1,5 +1,5 @@
 // Finds the keyspace that an etcd call addresses. etcd's clients know nothing of keyspaces, so the
-// address that they dial can select one.
+// address that they dial, or their user, can select one.
 
 import {
   checkKeyspaceName,
@@ -11,6 +11,20 @@ import { invalid } from '../../../lib/kernel/errors.ts';
 export const KEYSPACE_HEADER = 'matrixkv-keyspace';
 /** With `true`, a port that is bound to another keyspace rejects the call. */
 export const STRICT_HEADER = 'matrixkv-keyspace-strict';
+
+/**
+ * A client that cannot send the header logs in as the user of that name, with the keyspace as the
+ * password. Its token then stands for the header, and is no credential.
+ */
+export function selectorToken(keyspace: string): string {
+  return `${KEYSPACE_HEADER}:${keyspace}`;
+}
+
+/** Undefined unless the token is from `selectorToken`. */
+export function keyspaceOfSelector(token = ''): string | undefined {
+  const prefix = selectorToken('');
+  return token.startsWith(prefix) ? token.slice(prefix.length) : undefined;
+}
 
 export interface Selectors {
   /** The keyspace to which `--etcd-listen` has bound the port. */

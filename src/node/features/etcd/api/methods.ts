@@ -14,6 +14,7 @@ import {
 import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.ts';
 import type { Method, Service } from '../../../../lib/wire/protobuf/service.ts';
 import { AuthCalls, type AuthCallsOptions } from '../auth/auth-calls.ts';
+import { selectingLogin } from '../auth/selecting-login.ts';
 import { lookUpLimits } from '../client/limit-lookup.ts';
 import type { EtcdCall, EtcdMethod, ResponseSink, UnaryEtcdCall } from '../etcd-call.ts';
 import type { Change } from '../state/auth/change-auth.ts';
@@ -118,7 +119,7 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
   return [
     ...methods.map((one) => ({ ...one, lookUpRequestBytes })),
     {
-      ...read(Auth.methods.authenticate, ['auth/authenticate'], auth.authenticate.bind(auth)),
+      ...read(Auth.methods.authenticate, ['auth/authenticate'], selectingLogin(auth)),
       isPublic: true,
     },
   ];

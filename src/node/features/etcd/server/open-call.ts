@@ -22,6 +22,7 @@ import { CODE, EtcdError } from '../etcd-error.ts';
 import {
   KEYSPACE_HEADER,
   keyspaceOfHost,
+  keyspaceOfSelector,
   STRICT_HEADER,
   selectKeyspace,
   selectsKeyspace,
@@ -108,7 +109,9 @@ export class CallOpener {
       const own = authorization === undefined ? foreign?.keyspace : keyspaceIn(authorization);
       return own ?? client.credentialOf(authorization).onlyKeyspace;
     };
-    const [header, strict] = [headerOf(headers, KEYSPACE_HEADER), headerOf(headers, STRICT_HEADER)];
+    const selected = keyspaceOfSelector(tokenOf(headers));
+    const header = headerOf(headers, KEYSPACE_HEADER) ?? selected;
+    const strict = selected === undefined ? headerOf(headers, STRICT_HEADER) : 'true';
     return selectKeyspace({ bound, header, strict, host: hostOf(headers), ofCredentials });
   }
 
@@ -156,6 +159,7 @@ export class CallOpener {
       origin: `${scheme}://${host !== undefined && AUTHORITY.test(host) ? host : address}`,
       // The client sends its credentials to other nodes too, like its header.
       keyspaceHeader: selectsKeyspace(keyspace, { bound, header, host }) ? header : keyspace,
+      isBound: bound !== undefined,
       requiresLeader: hasLeader === 'true',
       authorize: () => authorizeKeyspace(credential, keyspace),
       identity: tenants === undefined ? optionalIdentity(token, keyspace) : identityOf(credential),
@@ -206,10 +210,14 @@ function hostOf(headers: Headers): string | undefined {
   return headerOf(headers, ':authority') ?? headerOf(headers, 'host');
 }
 
+function tokenOf(headers: Headers): string | undefined {
+  return headerOf(headers, 'token') || headerOf(headers, 'authorization');
+}
+
 /** The request's token as an `authorization` header. etcd's clients send it without `Bearer`. */
 function authorizationOf(headers: Headers): string | undefined {
-  const token = headerOf(headers, 'token') || headerOf(headers, 'authorization');
-  if (token === undefined || token === '') return undefined;
+  const token = tokenOf(headers);
+  if (!token || keyspaceOfSelector(token) !== undefined) return undefined;
   return token.includes(' ') ? token : `Bearer ${token}`;
 }
 

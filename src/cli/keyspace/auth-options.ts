@@ -1,0 +1,70 @@
+// The options for a keyspace's own authentication, and how its state is shown.
+
+import { type Command, Option } from 'commander';
+import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
+import { reasonOf } from '../../lib/kernel/error-text.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
+import { readPem } from '../../lib/tls/directory.ts';
+import { certificateError, certificatesIn } from '../../lib/tls/pem.ts';
+import { CliError } from '../exit-codes.ts';
+import type { Terminal } from '../output/terminal.ts';
+
+export interface AuthOptions {
+  readonly etcdAuth?: 'on' | 'off';
+  /** A path, or false to remove the authorities. */
+  readonly clientCa?: string | false;
+}
+
+interface AuthSettings {
+  readonly authEnabled?: boolean;
+  readonly clientAuthorities?: string;
+}
+
+export function addAuthOptions(command: Command): Command {
+  const description = "require the keyspace's own users, like `etcdctl auth enable`";
+  return command
+    .addOption(new Option('--etcd-auth <state>', description).choices(['on', 'off']))
+    .option('--client-ca <file>', 'accept the client certificates of the authorities in this file');
+}
+
+export async function authSettingsOf({ etcdAuth, clientCa }: AuthOptions): Promise<AuthSettings> {
+  return {
+    ...(etcdAuth !== undefined && { authEnabled: etcdAuth === 'on' }),
+    ...(clientCa !== undefined && {
+      clientAuthorities: clientCa === false ? '' : await readAuthorities(clientCa),
+    }),
+  };
+}
+
+/** Encodes the certificates anew, because the file may hold a private key too. */
+async function readAuthorities(path: string): Promise<string> {
+  const pem = await readPem(path).catch((error: unknown) => {
+    throw new CliError('usage', `Cannot read --client-ca ${path}: ${reasonOf(error)}`);
+  });
+  const authorities = certificatesIn(pem).filter(({ ca }) => ca);
+  if (authorities.length > 0) return authorities.join('');
+  const problem = `has no PEM certificate of an authority${certificateError(pem)}`;
+  throw new CliError('usage', `--client-ca ${path} ${problem}: pass the issuer's ca.crt`);
+}
+
+export function warnAboutAuth(
+  { name, auth }: KeyspaceStatus,
+  { etcdAuth, clientCa }: AuthOptions,
+  terminal: Terminal,
+): void {
+  if (typeof clientCa === 'string')
+    terminal.note('Warning: a client authority has no effect unless the nodes run with --auth');
+  const isChanged = (etcdAuth ?? clientCa) !== undefined;
+  if (isChanged && auth?.enabled === false && auth.clientAuthorities.length > 0)
+    terminal.note(
+      `Warning: every certificate of a client authority may do everything in keyspace ${name}, until \`mkv keyspace set ${name} --etcd-auth on\``,
+    );
+}
+
+export function describeAuth({ auth }: KeyspaceStatus): string {
+  if (auth === undefined) return 'off';
+  const { enabled, users, roles, clientAuthorities } = auth;
+  const authorities = counted(clientAuthorities.length, 'client CA');
+  const content = `${counted(users, 'user')}, ${counted(roles, 'role')} and ${authorities}`;
+  return `${enabled ? 'on' : 'off'}, with ${content}`;
+}
