@@ -255,6 +255,18 @@ test("etcd's HTTP routes make a client with an expired certificate connect again
   }
 });
 
+test('the user matrixkv-keyspace selects, but grants nothing and leaves no bound port', async () => {
+  const login = { name: 'matrixkv-keyspace', password: 'a' };
+  const headers = { token: (await dial({}).call(Auth.methods.authenticate, login)).token };
+  const who = { key: utf8('who') };
+  assert.deepEqual(await dial({ isAdmin: true, headers }).get('who'), ['a']);
+  assert.deepEqual(await dial({ headers }).begin(range, who).ended, BAD_TOKEN);
+  const bound = dial({ port: boundPort, isAdmin: true, headers });
+  assert.match((await bound.begin(range, who).ended).details, /bound to another/);
+  const { ended } = dial({ port: boundPort }).begin(Auth.methods.authenticate, login);
+  assert.match((await ended).details, /bound to another/);
+});
+
 test('mkv reads only a keyspace that the token permits and that the port serves', async () => {
   const get = (name: string, { token = bob.token, port = clientPort }) => {
     const args = ['get', 'who', '--keyspace', name, '-e', `127.0.0.1:${port}`, '--timeout=60s'];
