@@ -308,3 +308,8 @@ test('users and tokens outlast a restart of all nodes', async () => {
   await call(put, key('a/1'), alice);
   await assert.rejects(call(put, key('r/1'), alice), DENIED);
 });
+
+test('a login to a keyspace that does not exist yet lets the client go on', async () => {
+  const login = call(auth.authenticate, { name: 'a', password: 'b' }, { keyspace: 'default' });
+  await assert.rejects(login, { failure: 'authNotEnabled' });
+});

@@ -409,7 +409,8 @@ test("a keyspace's root has no rights on anything else", async () => {
 
 test('an API token over plain text is rejected, even without --auth', () => {
   const clock = new SystemClock();
-  const auth = new AuthCopies({ clock, local: () => undefined, fetch: () => assert.fail() });
+  const unused = () => assert.fail();
+  const auth = new AuthCopies({ clock, clusterVersion: unused, local: unused, fetch: unused });
   const opener = new CallOpener({ clock, auth, access: openAccess() });
   const open = (headers: HeaderInit) =>
     opener.open({ socket: {}, headers, credential: opener.credentialOf({}, headers) });

@@ -20,7 +20,7 @@ import { AuthChanges, type AuthChangesOptions } from '../client/auth-changes.ts'
 import { requirePermit } from '../client/auth-copies.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
 import type { UnaryEtcdCall } from '../etcd-call.ts';
-import { EtcdError, etcdError } from '../etcd-error.ts';
+import { EtcdError, etcdError, ignoreNotFound } from '../etcd-error.ts';
 import { type AuthState, ROOT } from '../state/auth/auth-state.ts';
 import { notRoot } from '../state/auth/authorize.ts';
 import { type Change, requireRole, requireUser, sortedNames } from '../state/auth/change-auth.ts';
@@ -122,8 +122,9 @@ export class AuthCalls {
     { name, password }: AuthenticateRequest,
     call: KeyspaceContext,
   ): Promise<AuthenticateResponseInit> {
-    const auth = await this.#router.auth.current(call.keyspace);
-    if (!auth.isEnabled) throw etcdError('authNotEnabled');
+    // The next call may create `default`, or else explains that the keyspace is missing.
+    const auth = await this.#router.auth.current(call.keyspace).catch(ignoreNotFound);
+    if (auth?.isEnabled !== true) throw etcdError('authNotEnabled');
     const user = auth.users.get(name);
     if (user?.options?.noPassword === true) throw etcdError('noPasswordUser');
     if (user === undefined || !(await this.#passwords.matches(password, user.password, call)))

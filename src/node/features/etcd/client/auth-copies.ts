@@ -2,6 +2,7 @@
 // node only guesses who a caller is. The replica that executes the call confirms the copy's tag.
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { KEYSPACE_AUTH_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { etcdError, type Failure, failureOf } from '../etcd-error.ts';
 import { AuthState } from '../state/auth/auth-state.ts';
@@ -23,6 +24,7 @@ export interface Identity {
 
 export interface AuthCopiesOptions {
   readonly clock: Clock;
+  clusterVersion(): number;
   /** What the node's own replica has applied. */
   local(keyspace: string): AuthState | undefined;
   /** A linearizable read. The bytes are empty if the tag is `knownTag`. */
@@ -107,7 +109,7 @@ export class AuthCopies {
   }
 
   async #fetch(keyspace: string): Promise<AuthState> {
-    const { clock, fetch } = this.#options;
+    const { clock, fetch, clusterVersion } = this.#options;
     const held = this.#held(keyspace) ?? AuthState.NONE;
     try {
       const { authTag, value } = await fetch(
@@ -117,6 +119,9 @@ export class AuthCopies {
       return this.#keep(keyspace, authTag === held.tag ? held : new AuthState(value));
     } catch (error) {
       if (failureOf(error) === 'keyspaceNotFound') this.#forget(keyspace);
+      // During an upgrade, the leader may not know the call. No keyspace has users before it ends.
+      const isUnsupported = error instanceof MatrixError && error.code === 'UNSUPPORTED';
+      if (isUnsupported && clusterVersion() < KEYSPACE_AUTH_VERSION) return AuthState.NONE;
       throw error;
     }
   }
