@@ -117,6 +117,17 @@ export function httpKeyspaceService(
       await call({ ...IDEMPOTENT_POST, path }, limit);
     },
     open: async ({ name, source, users = EMPTY }, limit) => {
+      // An older node would ignore the body, and open the keyspace unprotected.
+      if (users.length > 0)
+        await call({ method: 'GET', path: `${pathOf(name)}/users` }, limit).catch(
+          (error: unknown) => {
+            if (!(error instanceof MatrixError) || error.text !== OLDER_RELEASE) return;
+            throw new MatrixError(
+              'UNSUPPORTED',
+              'The users of a keyspace need cluster version 17: upgrade all nodes first',
+            );
+          },
+        );
       const path = `${pathOf(name)}/open?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path, ...(users.length > 0 && { body: users }) }, limit);
     },

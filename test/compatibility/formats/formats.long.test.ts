@@ -26,6 +26,7 @@ import {
   send,
   UNFINISHED,
 } from './keyspace-content.ts';
+import { assertProtected } from './keyspace-users.ts';
 
 const TALLY = join('node0', 'db', 'TALLY');
 
@@ -92,7 +93,7 @@ async function assertLeaseAndHistory(cluster: LocalCluster, format: number): Pro
 async function assertKeyspaces(cluster: LocalCluster, format: number): Promise<void> {
   const url = cluster.url(0);
   const expected = JSON.parse(readFileSync(join(cluster.directory, KEYSPACES_FILE), 'utf8'));
-  assert.equal(expected.length, format >= 16 ? 3 : 2);
+  assert.equal(expected.length, 2 + Number(format >= 16) + Number(format >= 17));
   // A later release may add fields to the status.
   const statusless = (all: object[]) => all.map((one) => ({ ...one, status: undefined }));
   const found = await keyspacesOf(url);
@@ -114,7 +115,7 @@ async function assertKeyspaces(cluster: LocalCluster, format: number): Promise<v
   assert.equal(atob(replaced.kvs[0].value), UNFINISHED);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
@@ -125,6 +126,7 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16]) {
       assert.deepEqual(await (await fetch(`${cluster.url(0)}/v1/restore`)).json(), restore);
       if (format >= 8) await assertLeaseAndHistory(cluster, format);
       if (format >= 10) await assertKeyspaces(cluster, format);
+      if (format >= 17) await assertProtected(cluster.url(0));
       if (format >= 15) await putMany(cluster.url(0));
       if (format >= 14) {
         // The key is in the last range that an unfinished transaction had locked.

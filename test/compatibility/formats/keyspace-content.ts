@@ -12,6 +12,9 @@ export const LEASE_ID = '9000000000000000001';
 /** The source of the replacement that is still loading. */
 export const UNFINISHED = 'unfinished';
 
+/** It has authentication enabled. */
+export const PROTECTED = 'users';
+
 /** No lease of the sample expires, however old the archive is. */
 const TTL_SECONDS = 2 ** 32;
 const ALL = { key: 'AA==', range_end: 'AA==' };
@@ -23,8 +26,8 @@ interface Status {
 }
 
 /** Calls etcd's JSON gateway. */
-export function etcdOf(url: string, keyspace: string) {
-  const headers = { 'matrixkv-keyspace': keyspace };
+export function etcdOf(url: string, keyspace: string, token?: string) {
+  const headers = { 'matrixkv-keyspace': keyspace, ...(token && { authorization: token }) };
   return async (path: string, request: object = {}) =>
     (await send(`${url}/v3/${path}`, { headers, body: JSON.stringify(request) })).json();
 }
@@ -96,6 +99,7 @@ export async function keyspacesOf(url: string): Promise<object[]> {
   const listed = await send(`${url}/v1/keyspaces`, { method: 'GET' });
   const { keyspaces } = (await listed.json()) as { keyspaces: readonly Status[] };
   const contents = keyspaces.map(async (status) => {
+    if (status.name === PROTECTED) return { status };
     const etcd = etcdOf(url, status.name);
     const revisions: unknown[] = [];
     for (let revision = status.compactedRevision; revision <= status.revision; revision += 1) {

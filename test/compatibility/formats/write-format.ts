@@ -37,6 +37,7 @@ import {
   writeKeyspaces,
   writeTenant,
 } from './keyspace-content.ts';
+import { writeProtected } from './keyspace-users.ts';
 
 interface Spilled {
   readonly shardId: number;
@@ -366,6 +367,7 @@ try {
   if (Number(format) >= 15) await raiseLimits(cluster.url(0));
   if (Number(format) >= 15) await checkTwoRanges(cluster.url(0));
   if (Number(format) >= 16) await writeTenant(cluster.url(0));
+  if (Number(format) >= 17) await writeProtected(cluster.url(0));
   const expected = [...(await contentOf(cluster.url(0)))];
   const shardIds = await settledShardIds(cluster.url(0));
   if (Number(format) >= 10) {

@@ -1,7 +1,9 @@
 // The full backups from which the followers of one process start: it knows those of the location,
 // takes new ones, and prunes those that they replace.
 
+import { createHash } from 'node:crypto';
 import { must } from '../../kernel/assert.ts';
+import { EMPTY } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
 import { notify } from '../context.ts';
@@ -13,7 +15,9 @@ import {
 import type { BackupSummary } from '../format/manifest.ts';
 import { type History, historyPrefix } from '../format/object-names.ts';
 import { listBackups } from '../list-backups.ts';
+import { readManifest } from '../location/manifests.ts';
 import { pruneBackups } from '../prune-backups.ts';
+import { CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
 import { Slots } from '../tasks/slots.ts';
 import { type Base, basesOf } from './periods.ts';
 
@@ -30,6 +34,8 @@ export class FullBackups {
   readonly #slots = new Slots(BACKUPS_MAX);
   /** An earlier listing must not replace a later one. */
   readonly #listings = new Slots(1);
+  /** By keyspace. */
+  readonly #users = new Map<string, { readonly backupId: string; readonly hash: string }>();
   #listed: readonly BackupSummary[] = [];
   #bases = new Map<string, readonly Base[]>();
   /** The backups whose predecessors are not pruned yet. */
@@ -79,6 +85,20 @@ export class FullBackups {
     }
   }
 
+  /** Whether the keyspace still has the users and roles of this backup. */
+  async hasCurrentUsers({ name, backup }: Base): Promise<boolean> {
+    const options = this.#options;
+    let saved = this.#users.get(name);
+    if (saved?.backupId !== backup.backupId) {
+      const manifest = await readManifest(options, backup.name);
+      const users = manifest.keyspaces.find((one) => one.name === name)?.users ?? EMPTY;
+      saved = { backupId: backup.backupId, hash: hashOf(users) };
+      this.#users.set(name, saved);
+    }
+    const current = await options.keyspaces.users(name, callOptions(options, CALL_TIMEOUT_MS));
+    return hashOf(current) === saved.hash;
+  }
+
   async prune(): Promise<void> {
     const keep = must(this.#options.keep, 'Only a retention makes a prune due');
     const created = this.#created;
@@ -87,4 +107,8 @@ export class FullBackups {
     if (chunksKeptBecause !== undefined) throw new MatrixError('UNAVAILABLE', chunksKeptBecause);
     this.#created = this.#created.slice(created.length);
   }
+}
+
+function hashOf(users: Uint8Array): string {
+  return createHash('sha256').update(users).digest('hex');
 }

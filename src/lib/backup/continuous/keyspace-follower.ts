@@ -19,6 +19,8 @@ import { appendMark, SegmentWriter } from './segment-writer.ts';
 const FLUSH_MS = 4000;
 /** The longest time for which the covered period of an idle keyspace is not extended. */
 const IDLE_FLUSH_MS_MAX = 60_000;
+/** Only a full backup holds the users, so this also limits how often their changes cause one. */
+const USERS_CHECK_MS = 60_000;
 const CALL_TIMEOUT_MS = 8000;
 /** Within this time, a lower revision may only be a slower read than that of another follower. */
 const ROLLBACK_MS = 2 * CALL_TIMEOUT_MS;
@@ -42,7 +44,7 @@ export class KeyspaceFollower {
   coveredUntil: number;
   readonly #context: FollowerContext;
   readonly #name: string;
-  readonly #tasks: Readonly<Record<'mark' | 'save' | 'backUp', RepeatedTask>>;
+  readonly #tasks: Readonly<Record<'mark' | 'save' | 'users' | 'backUp', RepeatedTask>>;
   /** The newest one that was read. */
   #head: KeyspaceHead | undefined;
   /** Those that are not saved yet, oldest first. */
@@ -50,6 +52,9 @@ export class KeyspaceFollower {
   #writer: SegmentWriter | undefined;
   /** The chain of a backup below this revision cannot be continued. */
   #baseRevisionMin = 0;
+  /** The id of a backup whose users have changed since. */
+  #outdated: string | undefined;
+  #usersCheckedAt = Number.NEGATIVE_INFINITY;
   #flushedAt: number;
   #changedAt: number;
   #isEnding = false;
@@ -65,23 +70,25 @@ export class KeyspaceFollower {
     this.#tasks = {
       mark: task('read', 0),
       save: task('save the changes of', FLUSH_MS),
+      users: task('read the users of', USERS_CHECK_MS),
       backUp: task('back up', 300_000),
     };
   }
 
   /** Saves the last changes after `stop`. Only the signal of the context aborts that. */
   async run(stop: AbortSignal): Promise<void> {
-    const { mark, save, backUp } = this.#tasks;
+    const { mark, save, users, backUp } = this.#tasks;
     while (!stop.aborted) {
       await mark.run(() => this.#mark());
       save.start(() => this.#save());
+      if (!mark.isFailing) users.start(() => this.#checkUsers());
       if (this.#needsBackup()) {
         backUp.start(() => this.#context.fullBackups.create(this.#name, () => this.#needsBackup()));
       }
       await sleep(this.#context.clock, this.#context.markMs(), stop);
     }
     this.#isEnding = true;
-    await Promise.all([mark.run(() => this.#mark()), backUp.ended()]);
+    await Promise.all([mark.run(() => this.#mark()), users.ended(), backUp.ended()]);
     await save.run(() => this.#save());
   }
 
@@ -128,12 +135,22 @@ export class KeyspaceFollower {
     return writer;
   }
 
+  async #checkUsers(): Promise<void> {
+    const { clock, fullBackups } = this.#context;
+    const base = this.#bases().at(-1);
+    if (base === undefined || clock.now() - this.#usersCheckedAt < USERS_CHECK_MS) return;
+    if (!(await fullBackups.hasCurrentUsers(base))) this.#outdated = base.backup.backupId;
+    this.#usersCheckedAt = clock.now();
+  }
+
   #needsBackup(): boolean {
     const head = this.#head;
     if (head === undefined || this.#tasks.mark.isFailing) return false;
     const base = this.#bases().at(-1);
     if (base === undefined) return head.revision >= this.#baseRevisionMin;
-    return head.at - base.at >= this.#context.fullEveryMs;
+    return (
+      base.backup.backupId === this.#outdated || head.at - base.at >= this.#context.fullEveryMs
+    );
   }
 
   /** Each step takes a slot of its own, so a keyspace that is far behind delays no other. */

@@ -98,8 +98,12 @@ export async function copyKeyspace(
     action: `read the leases of keyspace ${name}`,
     call: (call) => copy.keyspaces.leases(name, call),
   }).catch(rethrowAsChange);
+  const users = await callKeyspace(copy, {
+    action: `read the users of keyspace ${name}`,
+    call: (call) => copy.keyspaces.users(name, call),
+  }).catch(rethrowAsChange);
   if (first.isLast) {
-    // Only a later page shows that the leases are not those of a replacement, or of a new keyspace.
+    // Only a later page shows that these are not the data of a replacement, or of a new keyspace.
     const lastKey = first.keys.at(-1)?.key ?? EMPTY;
     await readPage(copy, { name, after: { revision: first.revision, lastKey } });
   }
@@ -121,7 +125,8 @@ export async function copyKeyspace(
   copy.onRead(entries.length);
   await copy.limiter.pay(entries.length, copy.signal);
   const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(status) };
-  return { name, ...settings, revision: first.revision, chunks, leaseChunks };
+  const content = { chunks, leaseChunks, ...(users.length > 0 && { users }) };
+  return { name, ...settings, revision: first.revision, ...content };
 }
 
 interface Reading {

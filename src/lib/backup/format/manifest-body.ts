@@ -3,6 +3,7 @@
 
 import { isKeyspaceName } from '../../api/keyspace/keyspace-name.ts';
 import type { KeyspaceSettings } from '../../api/keyspace/keyspace-service.ts';
+import { USERS_BYTES_MAX } from '../../api/keyspace/keyspace-users.ts';
 import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import type { Policy } from '../../auth/policy.ts';
 import {
@@ -50,6 +51,8 @@ export interface BackupKeyspace extends KeyspaceSettings {
   readonly revision: number;
   readonly chunks: readonly Chunk[];
   readonly leaseChunks: readonly Chunk[];
+  /** See `KeyspaceService.users`. Absent if there are none. */
+  readonly users?: Uint8Array;
 }
 
 export function bodyToJson({ shards, keyspaces, policy }: ManifestBody): JsonObject {
@@ -100,6 +103,7 @@ function keyspaceToJson(keyspace: BackupKeyspace): JsonObject {
     revision,
     chunks,
     leaseChunks,
+    ...(keyspace.users && { users: toBase64(keyspace.users) }),
   };
 }
 
@@ -127,7 +131,14 @@ function readKeyspace(json: JsonObject): BackupKeyspace {
     revision: numberIn(json, 'revision'),
     chunks: readChunks(objectsIn(json, 'chunks'), ALL_KEYS),
     leaseChunks: readChunks(objectsIn(json, 'leaseChunks'), ALL_KEYS),
+    ...('users' in json && { users: readUsers(json) }),
   };
+}
+
+function readUsers(json: JsonObject): Uint8Array {
+  const users = base64In(json, 'users');
+  if (users.length > USERS_BYTES_MAX) throw new Error('a keyspace has too many users');
+  return users;
 }
 
 function readChunks(list: readonly JsonObject[], range: KeyRange): Chunk[] {

@@ -34,6 +34,7 @@ const TTL_FORMAT = 2;
 const KEYSPACE_FORMAT = 3;
 const REQUEST_LIMITS_FORMAT = 4;
 const PARTIAL_FORMAT = 5;
+const USERS_FORMAT = 6;
 export const MANIFEST_BYTES_MAX = 256 * 2 ** 20;
 const ID_LINE_BYTES = idLine('0'.repeat(64)).length;
 const HEADER_LINE_BYTES_MAX = 4 * 2 ** 20;
@@ -142,8 +143,8 @@ export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
     const headerLine = linesOf(bytes).headerLine.toString('utf8');
     const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
     const format = numberIn(header, 'format');
-    if (format > PARTIAL_FORMAT) {
-      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${PARTIAL_FORMAT}: use a newer mkv`;
+    if (format > USERS_FORMAT) {
+      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${USERS_FORMAT}: use a newer mkv`;
       throw new BackupError(text, { reason: 'newer-format', object });
     }
     if (format < FIRST_FORMAT) throw new Error(`format ${format} does not exist`);
@@ -202,6 +203,7 @@ export function keyMismatch(
 }
 
 function formatOf(body: Scope & ManifestBody): number {
+  if (body.keyspaces.some(({ users }) => users !== undefined)) return USERS_FORMAT;
   if (body.onlyKeyspaces ?? body.missingKeyspaces) return PARTIAL_FORMAT;
   if (body.keyspaces.some(hasRaisedLimits)) return REQUEST_LIMITS_FORMAT;
   if (usesKeyspaces(body)) return KEYSPACE_FORMAT;

@@ -11,6 +11,7 @@ import {
 } from '../../api/keyspace/keyspace-service.ts';
 import { describeOversized, raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { aboveLostRevisions, revisionFloorAt, versionFloorAt } from '../../api/kv/version-floor.ts';
+import { EMPTY } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { type Advance, type BackupContext, notify } from '../context.ts';
 import { type BackupSummary, entriesOf } from '../format/manifest.ts';
@@ -137,9 +138,10 @@ export async function checkCounts(
 }
 
 export function openKeyspace(context: ImportContext, job: Import): Promise<void> {
+  const { users = EMPTY } = job.keyspace;
   return callWithRetries(context, {
     action: `open keyspace ${job.name}`,
-    call: (call) => context.keyspaces.open({ name: job.name, source: sourceOf(job) }, call),
+    call: (call) => context.keyspaces.open({ name: job.name, source: sourceOf(job), users }, call),
   });
 }
 
