@@ -22,7 +22,8 @@ import {
 
 const HELP = `
 Stop the writers first: the copy fails if the source changes, except by the end of a lease. It copies
-the keys of one revision, and the leases with their ids. After an interruption, run it again.
+the keys of one revision, the leases with their ids, and the users and roles with their passwords.
+After an interruption, run it again.
 
 With --follow, the writers go on until the command is ready. It then ends when the source is a
 read-only keyspace, or when you have stopped the writers of an etcd and typed "stopped".
@@ -38,6 +39,7 @@ interface CopyOptions extends SettingsOptions, EtcdOptions {
   readonly from?: string;
   readonly to?: string;
   readonly follow?: boolean;
+  readonly skipUsers?: boolean;
   readonly quietFor?: number;
 }
 
@@ -66,6 +68,7 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
       '--from-keyspace <name>',
       'the keyspace to read, if --from is a node of another cluster',
     )
+    .option('--skip-users', 'leave out the users and roles, so that they do not protect the target')
     .option('--follow', 'copy while the source is written, until its writers have stopped')
     .option(
       '--quiet-for <time>',
@@ -104,12 +107,9 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
     hasBegun = true;
     progress?.update(state);
   };
-  const { random } = context;
-  const warnings: string[] = [];
-  // A move warns at once, while the writers still run.
-  const warn = (text: string): void =>
-    move ? move.note(`Warning: ${text}`) : void warnings.push(text);
-  const copy = { name, keyspaces, clock: new SystemClock(), random, onProgress, warn };
+  const [{ random }, { skipUsers }] = [context, options];
+  const warn = (text: string): void => (move ?? progress)?.note(`Warning: ${text}`);
+  const copy = { name, keyspaces, clock: new SystemClock(), random, onProgress, warn, skipUsers };
   const request = { ...copy, location, options, move, cluster: keyspaces.target };
   const copying = isImport ? copyFrom(request, settingsOf(options)) : copyTo(request);
   const result = await copying.catch((error: unknown) => {
@@ -118,13 +118,18 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
   progress?.stop();
   move?.stop();
   if (isImport) await warnAfterImport(keyspaces.service.status(name, keyspaces.limit()), terminal);
-  for (const text of warnings) terminal.note(`Warning: ${text}`);
   if (options.output === 'json') return printJson(terminal, { name, ...result });
   const content = `${counted(result.keys, 'key')} (${formatSize(result.sizeBytes)}) and ${counted(result.leases, 'lease')}`;
   const direction = isImport
     ? `from ${location} to keyspace ${name}`
     : `from keyspace ${name} to ${location}`;
   terminal.out(`OK, copied ${content} of revision ${result.revision} ${direction}\n`);
+  if (result.auth === undefined) return;
+  const { users, roles, enabled } = result.auth;
+  const state = enabled ? 'enabled, so clients need their passwords' : 'disabled';
+  terminal.out(
+    `Also copied ${counted(users, 'user')} and ${counted(roles, 'role')}. Authentication is ${state}\n`,
+  );
 }
 
 function toQuietTime(text: string): number {

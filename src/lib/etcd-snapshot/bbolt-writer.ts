@@ -9,7 +9,7 @@
 // a bucket. bbolt splits such a node when it first changes it.
 
 import { assert, must } from '../kernel/assert.ts';
-import { utf8 } from '../kernel/bytes.ts';
+import { compareBytes, utf8 } from '../kernel/bytes.ts';
 import {
   BUCKET_BYTES,
   BUCKET_FLAG,
@@ -41,7 +41,7 @@ const PAGE_BYTES = 4096;
 /** A page has at most 65,535 elements, so a bucket can have 16 GiB. */
 const LEAF_BYTES = 256 * 1024;
 
-/** Its generators yield the next bytes of the file. Buckets and their keys must ascend. */
+/** Its generators yield the next bytes of the file. The keys of a bucket must ascend. */
 export class BboltWriter {
   readonly sizeBytes: number;
   readonly #root: number;
@@ -93,6 +93,7 @@ export class BboltWriter {
     for (let left = (this.#root - this.#nextPage) * PAGE_BYTES; left > 0; left -= LEAF_BYTES)
       yield zeros.subarray(0, left);
     this.#nextPage = this.#root;
+    this.#buckets.sort((a, b) => compareBytes(a.key, b.key));
     const root = this.#leaf(this.#buckets, BUCKET_FLAG);
     assert(root.length === PAGE_BYTES, 'The names of the buckets must fit one page');
     yield root;

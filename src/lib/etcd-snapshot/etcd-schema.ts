@@ -4,17 +4,27 @@
 //   key     revision "_" sub-revision, "t" if deleted  mvccpb.KeyValue
 //   lease   id                                        leasepb.Lease
 //   meta    the names of COMPACTIONS                  revision "_" 0
+//   auth    "authEnabled", "authRevision"             0 or 1, a number
 //
+// `authUsers` and `authRoles` have an authpb.User or authpb.Role under its name.
 // Numbers have eight bytes, big-endian. A snapshot is such a file, followed by its SHA-256.
 
 import { ByteReader, ByteWriter, DecodeError } from '../kernel/byte-codec.ts';
+import type { MessageCodec } from '../wire/protobuf/message-codec.ts';
 
 export interface RevisionKey {
   readonly revision: number;
   readonly isTombstone: boolean;
 }
 
-export const BUCKET = { keys: 'key', leases: 'lease', meta: 'meta', auth: 'auth' } as const;
+export const BUCKET = {
+  keys: 'key',
+  leases: 'lease',
+  meta: 'meta',
+  auth: 'auth',
+  roles: 'authRoles',
+  users: 'authUsers',
+} as const;
 /** In key order. */
 export const COMPACTIONS = ['finishedCompactRev', 'scheduledCompactRev'];
 export const REVISION_KEY_BYTES_MAX = 18;
@@ -26,6 +36,18 @@ export function writeRevisionKey(key: RevisionKey, subRevision: number): Uint8Ar
   const writer = new ByteWriter(REVISION_KEY_BYTES_MAX);
   writer.u64(key.revision).u8(SEPARATOR).u64(subRevision);
   return (key.isTombstone ? writer.u8(TOMBSTONE) : writer).finish();
+}
+
+/** Throws DecodeError. */
+export function decodeRecord<Message>(
+  codec: MessageCodec<never, Message>,
+  bytes: Uint8Array,
+): Message {
+  try {
+    return codec.decode(bytes);
+  } catch (cause) {
+    throw new DecodeError(`a record is not a valid ${codec.typeName}`, { cause });
+  }
 }
 
 /** Throws DecodeError. */

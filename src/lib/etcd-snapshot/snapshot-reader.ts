@@ -1,4 +1,4 @@
-// Reads the newest keys and the leases from an etcd snapshot, or from the `db` file of a member,
+// Reads the newest keys, leases and users from an etcd snapshot, or from a member's `db` file,
 // which lacks only the hash. All methods throw DecodeError, whose message completes "Cannot read
 // the file, because …".
 
@@ -8,10 +8,10 @@ import { DecodeError } from '../kernel/byte-codec.ts';
 import { equalBytes, toHex, toMapKey } from '../kernel/bytes.ts';
 import { Lease } from '../wire/gen/etcd/lease_pb.ts';
 import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
-import type { MessageCodec } from '../wire/protobuf/message-codec.ts';
+import { readAuthBuckets } from './auth-buckets.ts';
 import { hasMagic, META_BYTES } from './bbolt-format.ts';
 import { BboltReader, type FileBytes, truncated } from './bbolt-reader.ts';
-import { BUCKET, COMPACTIONS, HASH_BYTES, readRevisionKey } from './etcd-schema.ts';
+import { BUCKET, COMPACTIONS, decodeRecord, HASH_BYTES, readRevisionKey } from './etcd-schema.ts';
 import { KeySet } from './key-set.ts';
 
 /** Every page size is a multiple of it. */
@@ -26,7 +26,6 @@ export class SnapshotReader {
   readonly isVerified: boolean;
   readonly revision: number;
   readonly leases: readonly KeyspaceLease[];
-  readonly isAuthEnabled: boolean;
   readonly #database: BboltReader;
 
   constructor(file: FileBytes) {
@@ -41,14 +40,15 @@ export class SnapshotReader {
     if (!database.has(BUCKET.keys) || !database.has(BUCKET.meta)) throw notOfEtcd();
     this.revision = revisionOf(database);
     this.leases = Array.from(database.entries(BUCKET.leases), ({ value }) => {
-      const { ID: id, TTL: ttlSeconds } = decode(Lease, value);
+      const { ID: id, TTL: ttlSeconds } = decodeRecord(Lease, value);
       if (id === 0n || ttlSeconds < 1) throw new DecodeError('a lease is invalid');
       return { id, ttlSeconds };
     });
-    this.isAuthEnabled = Array.from(
-      database.entries(BUCKET.auth),
-      ({ key, value }) => toMapKey(key) === 'authEnabled' && value[0] === 1,
-    ).includes(true);
+  }
+
+  /** As `KeyspaceService.users` returns them. */
+  users(): Uint8Array {
+    return readAuthBuckets(this.#database);
   }
 
   /** The keys that exist at the revision, newest first. */
@@ -62,7 +62,7 @@ export class SnapshotReader {
     const seen = new KeySet();
     for (const entry of this.#database.entries(BUCKET.keys)) {
       const { revision, isTombstone } = readRevisionKey(entry.key);
-      const kv = decode(KeyValue, entry.value);
+      const kv = decodeRecord(KeyValue, entry.value);
       const { key, createRevision, modRevision, version } = kv;
       // Such a record only raises the revision, as etcdutl's `--bump-revision` does.
       if (entry.value.length === 0) continue;
@@ -98,14 +98,6 @@ function revisionOf(database: BboltReader): number {
     if (COMPACTIONS.includes(toMapKey(key)))
       revision = Math.max(revision, readRevisionKey(value).revision);
   return revision;
-}
-
-function decode<Message>(codec: MessageCodec<never, Message>, bytes: Uint8Array): Message {
-  try {
-    return codec.decode(bytes);
-  } catch (cause) {
-    throw new DecodeError(`a record is not a valid ${codec.typeName}`, { cause });
-  }
 }
 
 function notOfEtcd(): DecodeError {

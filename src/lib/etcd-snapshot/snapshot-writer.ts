@@ -1,4 +1,4 @@
-// Writes the keys and leases of one revision as an etcd snapshot without history.
+// Writes the keys, leases and users of one revision as an etcd snapshot without history.
 // The file names no storage version, so every etcd from 3.4 on can restore it.
 
 import { createHash } from 'node:crypto';
@@ -9,6 +9,8 @@ import { ByteWriter } from '../kernel/byte-codec.ts';
 import { EMPTY, utf8 } from '../kernel/bytes.ts';
 import { Lease } from '../wire/gen/etcd/lease_pb.ts';
 import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
+import { authBucketsOf } from './auth-buckets.ts';
+import type { Entry } from './bbolt-format.ts';
 import { BboltWriter } from './bbolt-writer.ts';
 import {
   BUCKET,
@@ -38,16 +40,24 @@ export class SnapshotWriter {
   remainingBytes: number;
   readonly #revision: number;
   readonly #file: BboltWriter;
+  readonly #auth: ReadonlyMap<string, readonly Entry[]>;
   readonly #hash = createHash('sha256');
   #last = { revision: 0, subRevision: 0 };
 
-  constructor({ revision, keys, encodedBytes, leases }: SnapshotBounds) {
+  /** Takes the result of `KeyspaceService.users`. */
+  constructor({ revision, keys, encodedBytes, leases }: SnapshotBounds, users: Uint8Array = EMPTY) {
+    this.#auth = authBucketsOf(users);
+    const auth = [...this.#auth.values()].flat();
+    const otherBytes = auth.reduce(
+      (sum, { key, value }) => sum + key.length + value.length,
+      OTHER.bytes,
+    );
     this.#revision = revision;
     this.#file = new BboltWriter({
-      buckets: 3,
-      entries: keys + leases + OTHER.entries,
-      bytes: keys * REVISION_KEY_BYTES_MAX + encodedBytes + leases * LEASE_BYTES_MAX + OTHER.bytes,
-      keyBytes: REVISION_KEY_BYTES_MAX,
+      buckets: 3 + this.#auth.size,
+      entries: keys + leases + auth.length + OTHER.entries,
+      bytes: keys * REVISION_KEY_BYTES_MAX + encodedBytes + leases * LEASE_BYTES_MAX + otherBytes,
+      keyBytes: auth.reduce((max, { key }) => Math.max(max, key.length), REVISION_KEY_BYTES_MAX),
     });
     this.remainingBytes = this.#file.sizeBytes;
   }
@@ -87,6 +97,10 @@ export class SnapshotWriter {
     const value = writeRevisionKey({ revision, isTombstone: false }, 0);
     for (const name of COMPACTIONS) yield* file.add({ key: utf8(name), value });
     yield* file.endBucket(BUCKET.meta);
+    for (const [bucket, entries] of this.#auth) {
+      for (const entry of entries) yield* file.add(entry);
+      yield* file.endBucket(bucket);
+    }
     yield* file.finish();
   }
 

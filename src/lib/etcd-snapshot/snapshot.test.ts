@@ -8,6 +8,7 @@ import { DecodeError } from '../kernel/byte-codec.ts';
 import { toMapKey, utf8 } from '../kernel/bytes.ts';
 import { generateBytes, SeededRandom } from '../kernel/random.ts';
 import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
+import { KeyspaceAuth } from '../wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import { SnapshotWriter } from './snapshot-writer.ts';
 import { fileOf, memberFile } from './testing/sample-files.ts';
@@ -62,6 +63,22 @@ test('leases are in the order of their bytes, which bbolt needs to find them', (
   assert.deepEqual(leases.map(({ id }) => id).reverse(), [9n, 10n, 256n, -(2n ** 63n), -1n]);
 });
 
+test('users and roles are read as written, up to the limit of a keyspace', () => {
+  const encode = (count: number) => {
+    const name = (at: number) => `${1e5 + at}`.padEnd(200, 'x');
+    const users = Array.from({ length: count }, (_, at) => ({ name: name(at), roles: ['r'] }));
+    return KeyspaceAuth.encode({ enabled: true, revision: 9, users, roles: [{ name: 'r' }] });
+  };
+  const roundTrip = (users: Uint8Array) => {
+    const writer = new SnapshotWriter({ revision: 1, keys: 0, encodedBytes: 0, leases: 0 }, users);
+    const bytes = Buffer.concat([...writer.start(), ...writer.finish(new Map())]);
+    return toMapKey(new SnapshotReader(fileOf(bytes)).users());
+  };
+  for (const users of [utf8(''), encode(1), encode(4900)])
+    assert.equal(roundTrip(users), toMapKey(users));
+  assert.throws(() => roundTrip(encode(5100)), /users and roles exceed/);
+});
+
 test('only the newest record of a key counts, among many', () => {
   const keys = generateKeys(4, 9000, 0).map((one, at) => ({ ...one, key: utf8(`${at % 4000}`) }));
   assert.deepEqual(plain(read(write(keys)).reverse()), plain(keys.slice(-4000)));
@@ -81,7 +98,10 @@ test("the file of a real member has its keys' newest versions, and no deleted on
     return one && `${toMapKey(one.value)} ${one.version}`;
   };
   assert.deepEqual(['changed', 'again', 'deleted'].map(show), ['third 3', 'second 1', undefined]);
-  assert.deepEqual([keys.size, reader.revision, reader.isAuthEnabled], [63, 70, true]);
+  assert.deepEqual(
+    [keys.size, reader.revision, KeyspaceAuth.decode(reader.users()).enabled],
+    [63, 70, true],
+  );
   assert.deepEqual(reader.leases, [{ id: keys.get('leased')?.lease, ttlSeconds: 3600 }]);
 });
 

@@ -221,7 +221,7 @@ test('a copy from an etcd keeps revisions, versions and leases', async () => {
   await fails(copy('default', '--from', node.url), 1, /exists already.*keyspace delete default/);
 });
 
-test('a copy from a file rejects a corrupt one, and names what it leaves out', async (context) => {
+test('a copy from a file rejects a corrupt one, and can leave out the users', async (context) => {
   const directory = await makeDirectory();
   context.after(() => removeDirectory(directory));
   const file = join(directory, '2027-01-03T10:15');
@@ -234,7 +234,7 @@ test('a copy from a file rejects a corrupt one, and names what it leaves out', a
   await fails(args, 2, /Cannot copy .*, because it is truncated/);
   assert.equal(await statusOf('filed'), undefined);
   await writeFile(file, memberFile());
-  await fails(args, 0, /has no hash.*has users and roles, which a copy leaves out/s);
+  await fails([...args, '--skip-users'], 0, /has no hash/);
   const { keys, leases } = await contentOf('filed');
   assert.deepEqual([keys.length, leases.length], [63, 1]);
   await fails(args, 1, /its copy from etcd file \w+ at revision 70 .*is complete/);

@@ -56,7 +56,8 @@ export function simulatedEtcd(
         while (responses.length === 0) await sleep(clock, 5);
         return responses.shift();
       };
-      return { send, next: () => hook(next, method.name) as never, [Symbol.dispose]: abort };
+      const read = () => hook(next, method.name) as never;
+      return { send, end() {}, next: read, [Symbol.dispose]: abort };
     },
     close() {},
   };

@@ -15,14 +15,16 @@ import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../lib/kernel/quantity.ts';
 import { generateBytes, type Random } from '../../../lib/kernel/random.ts';
+import { KeyspaceAuth } from '../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { INDEX_ENTRY_BYTES, indexBytesMax } from '../../../node/features/etcd/etcd-limits.ts';
 import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
+import { CarriedUsers, type UsersOptions } from './carried-users.ts';
 import { checkSizes } from './compare-limits.ts';
 import { type CopyResult, type ImportSource, type SourceSummary, sizeOf, Tally } from './copy.ts';
 import { hasCode, ignore } from './etcd-client.ts';
 
-export interface Copy<Etcd = ImportSource> {
+export interface Copy<Etcd = ImportSource> extends UsersOptions {
   readonly name: string;
   readonly keyspaces: Keyspaces;
   readonly etcd: Etcd;
@@ -30,8 +32,6 @@ export interface Copy<Etcd = ImportSource> {
   readonly random: Random;
   /** First called when the target may have changed. */
   readonly onProgress: (state: ProgressState) => void;
-  /** For a copy that succeeds, but whose clients may fail. */
-  readonly warn: (text: string) => void;
 }
 
 export interface Load extends Copy {
@@ -40,6 +40,7 @@ export interface Load extends Copy {
   readonly quotaBytes: number;
   readonly maxRequestBytes: number;
   readonly summary: SourceSummary;
+  readonly users: CarriedUsers;
 }
 
 export const LOAD_BATCH = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: 1024 * 1024 };
@@ -52,10 +53,11 @@ export async function copyFromEtcd(
   const { name, etcd } = copy;
   const { service, limit } = copy.keyspaces;
   const load = await beginLoad(copy, settings);
-  const { source, revision } = load;
+  const { source, revision, users } = load;
   const tally = await loadAll(load).catch((error: unknown) => {
     throw hasCode(error, 'HISTORY_GONE') ? sourceChanged(copy, revision) : error;
   });
+  await users.refresh();
   if (await etcd.hasChanged({ revision, tally })) throw sourceChanged(copy, revision);
   const { keys, sizeBytes, leases } = await service.status(name, limit());
   // A recovery of the cluster can lose loads.
@@ -63,14 +65,20 @@ export async function copyFromEtcd(
     const text = `Keyspace ${name} has ${keys} keys instead of ${tally.keys}, so it stays closed: run the copy again`;
     throw new MatrixError('PRECONDITION_FAILED', text);
   }
-  await service.open({ name, source }, limit());
-  return { revision, keys, sizeBytes, leases };
+  await service.open({ name, source, users: users.encoded }, limit());
+  return { revision, keys, sizeBytes, leases, ...users.result };
 }
 
 /** Creates the keyspace, empty and closed. */
 export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>): Promise<Load> {
   const { name, etcd, clock, random } = copy;
   const { service, limit } = copy.keyspaces;
+  const users = new CarriedUsers(copy, {
+    read: () => etcd.users(),
+    findObstacle: () => findObstacle(copy),
+  });
+  // Before the summary, whose revision could be compacted during a long snapshot.
+  await users.refresh();
   const summary = await etcd.summary();
   const prefix = `${summary.origin} at revision `;
   const unfinished = await discardUnfinished(copy, prefix);
@@ -83,7 +91,17 @@ export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>)
   const [{ quotaBytes }, limits] = [created, requestLimitsOf(created)];
   copy.onProgress({ done: 0 });
   for (const text of await etcd.warnings({ name, ...limits })) copy.warn(text);
-  return { ...copy, ...limits, source, revision, quotaBytes, summary };
+  return { ...copy, ...limits, source, revision, quotaBytes, summary, users };
+}
+
+/** No keyspace has this source, so the call changes nothing, but it checks the cluster version. */
+function findObstacle({ name, keyspaces }: Copy): Promise<string | undefined> {
+  const request = { name, source: 'version check', users: KeyspaceAuth.encode({ revision: 1 }) };
+  return keyspaces.service.open(request, keyspaces.limit()).then(
+    () => undefined,
+    (error: unknown) =>
+      hasCode(error, 'UNSUPPORTED') ? 'they need cluster version 17' : undefined,
+  );
 }
 
 /** Deletes the keyspace of an earlier attempt, and returns its revision and settings. */

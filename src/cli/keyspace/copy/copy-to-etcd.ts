@@ -20,6 +20,7 @@ import {
 } from './copy.ts';
 import type { Copy } from './copy-from-etcd.ts';
 import { type EtcdClient, hasCode } from './etcd-client.ts';
+import { addUsers, usersForEtcd } from './etcd-users.ts';
 
 /** Within etcd's default limits of a transaction. */
 export const ETCD_BATCH = { itemsMax: 128, bytesMax: 1024 * 1024 };
@@ -32,6 +33,8 @@ export async function copyToEtcd(copy: Copy<EtcdClient>): Promise<CopyResult> {
   if ((await etcd.summary()).keys > 0)
     await Tally.of(compare(source, etcd, (key) => notEmpty(etcd, key)));
   await warnIfEtcdAllowsLess(copy, requestLimitsOf(status));
+  const users = usersForEtcd(copy);
+  await users.refresh();
   copy.onProgress({ done: 0 });
   const tally = new Tally();
   let revision = 0;
@@ -43,12 +46,15 @@ export async function copyToEtcd(copy: Copy<EtcdClient>): Promise<CopyResult> {
     for (const keys of batchesOf(page.missing, ETCD_BATCH, sizeOf)) await putAlive(keys, etcd);
     copy.onProgress({ done: tally.keys, total: status.keys });
   }
+  await users.refresh();
   if (await hasChanged(source, { revision, tally })) {
     const text = `Keyspace ${name} has changed since revision ${revision}: stop the writers, empty the etcd, and copy again`;
     throw new MatrixError('PRECONDITION_FAILED', text);
   }
   if (await differs(await Tally.of(etcd.pages()), { tally, source })) throw incomplete(copy);
-  return { revision, keys: tally.keys, sizeBytes: tally.sizeBytes, leases: leases ?? 0 };
+  await addUsers(copy, users.encoded);
+  const { keys, sizeBytes } = tally;
+  return { revision, keys, sizeBytes, leases: leases ?? 0, ...users.result };
 }
 
 /** The source's pages, with the keys that the etcd lacked at the start. Throws if it had others. */

@@ -8,6 +8,7 @@ import type {
 } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { putBytesOf, type RequestLimits } from '../../../lib/api/keyspace/request-limits.ts';
 import { equalBytes } from '../../../lib/kernel/bytes.ts';
+import type { UsersSummary } from './carried-users.ts';
 
 export interface Page {
   readonly revision: number;
@@ -46,6 +47,8 @@ export interface ImportSource {
   warnings(keyspace: RequestLimits & { readonly name: string }): Promise<readonly string[]>;
   /** Leaves out the keys whose lease has ended. A lease comes before or with its first key. */
   content(revision: number): AsyncGenerator<KeyspaceContent>;
+  /** The current ones, as `KeyspaceService.users` returns them. */
+  users(): Promise<Uint8Array>;
   hasChanged(copied: Copied): Promise<boolean>;
 }
 
@@ -55,6 +58,8 @@ export interface CopyResult {
   readonly keys: number;
   readonly sizeBytes: number;
   readonly leases: number;
+  /** Absent unless it has carried users or roles. */
+  readonly auth?: UsersSummary;
 }
 
 export class Tally {

@@ -2,6 +2,7 @@
 
 import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { HIGHEST_REQUEST_LIMITS } from '../../../lib/api/keyspace/request-limits.ts';
+import { HASH_BYTES } from '../../../lib/etcd-snapshot/etcd-schema.ts';
 import { type KeyRange, utf8 } from '../../../lib/kernel/bytes.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
@@ -10,6 +11,7 @@ import {
   Auth,
   KV,
   Lease,
+  Maintenance,
   type TxnRequestInit,
   type TxnResponse,
   Watch,
@@ -28,7 +30,7 @@ import type { Page, Server, SourceSummary } from './copy.ts';
 import type { EtcdTarget } from './etcd-target.ts';
 
 export type EtcdChannel = Pick<UnaryChannel, 'call' | 'stream' | 'close'>;
-export type EtcdWatch = Omit<CallStream<never, WatchResponse>, 'send'>;
+export type EtcdWatch = Omit<CallStream<never, WatchResponse>, 'send' | 'end'>;
 
 const LEASE_CALLS_AT_ONCE = 64;
 const RENEWALS_AT_ONCE = 1000;
@@ -217,6 +219,27 @@ export class EtcdClient implements Server, Disposable {
     );
   }
 
+  auth<Init, Response>(
+    method: UnaryMethod<Init, Response>,
+    request: NoInfer<Init>,
+  ): Promise<Response> {
+    return this.#call(Auth, method, request);
+  }
+
+  snapshot(write: (blob: Uint8Array) => void): Promise<void> {
+    const method = Maintenance.methods.snapshot;
+    return this.#run(method, async (call) => {
+      using stream = this.#channel.stream(method, { ...call, service: Maintenance.typeName });
+      stream.send({});
+      stream.end();
+      for (;;) {
+        const { blob, remainingBytes } = await stream.next();
+        write(blob);
+        if (remainingBytes === 0 && blob.length === HASH_BYTES) return;
+      }
+    });
+  }
+
   [Symbol.dispose](): void {
     this.#channel.close();
   }
@@ -273,9 +296,10 @@ export class EtcdClient implements Server, Disposable {
 
   /** Empty without a user. */
   async #authenticate(): Promise<string> {
-    const { user: request } = this.#target;
+    const { user: request, keyspace } = this.#target;
     if (request === undefined) return '';
-    const call = { service: Auth.typeName, request, headers: {}, timeoutMs: this.#timeoutMs };
+    const headers = { ...(keyspace && headersFor(keyspace)) };
+    const call = { service: Auth.typeName, request, headers, timeoutMs: this.#timeoutMs };
     return (await this.#channel.call(Auth.methods.authenticate, call)).token;
   }
 }
@@ -295,7 +319,7 @@ export function ignore(code: ErrorCode): (error: unknown) => undefined {
   };
 }
 
-async function inGroups<Item>(
+export async function inGroups<Item>(
   items: readonly Item[],
   work: (item: Item) => Promise<void>,
 ): Promise<void> {

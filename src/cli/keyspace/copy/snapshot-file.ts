@@ -39,7 +39,7 @@ export class SnapshotFile implements ImportSource, Disposable {
     this.#stats = fstatSync(this.#descriptor);
     try {
       if (!this.#stats.isFile()) throw new DecodeError(NOT_A_FILE);
-      this.#reader = new SnapshotReader({ size: this.#stats.size, read: this.#read.bind(this) });
+      this.#reader = readerOf(this.#descriptor, this.#stats.size);
       this.#leaseIds = new Set([0n, ...this.#reader.leases.map(({ id }) => id)]);
       this.#inspect();
     } catch (error) {
@@ -70,6 +70,10 @@ export class SnapshotFile implements ImportSource, Disposable {
     } catch (error) {
       throw this.#explain(error);
     }
+  }
+
+  async users(): Promise<Uint8Array> {
+    return usersInSnapshot(this.#reader, this.description);
   }
 
   hasChanged(): Promise<boolean> {
@@ -103,8 +107,6 @@ export class SnapshotFile implements ImportSource, Disposable {
       const text = `${this.description} lacks the lease of ${counted(orphans, 'key')}. Such a key never expires, as in etcd`;
       this.#warnings.push(text);
     }
-    if (this.#reader.isAuthEnabled)
-      this.#warnings.push(`${this.description} has users and roles, which a copy leaves out`);
   }
 
   *#readKeys(): Generator<KeyspaceKey> {
@@ -115,21 +117,34 @@ export class SnapshotFile implements ImportSource, Disposable {
     }
   }
 
-  #read(offset: number, bytes: Buffer): Buffer {
-    const { length } = bytes;
-    for (let done = 0; done < length; ) {
-      const count = readSync(this.#descriptor, bytes, done, length - done, offset + done);
-      if (count === 0) throw truncated();
-      done += count;
-    }
-    return bytes;
-  }
-
   #explain(error: unknown): CliError {
     if (!(error instanceof DecodeError)) return unreadable(this.#path, error);
     const reason = this.#isInUse() ? IN_USE : error.message;
     return new CliError('usage', `Cannot copy ${this.#path}, because ${reason}`);
   }
+}
+
+export function usersInSnapshot(reader: SnapshotReader, source: string): Uint8Array {
+  try {
+    return reader.users();
+  } catch (error) {
+    if (!(error instanceof DecodeError)) throw error;
+    const text = `${source} cannot be copied, because ${error.message}: pass --skip-users to copy only its keys`;
+    throw new CliError('usage', text);
+  }
+}
+
+export function readerOf(descriptor: number, size = fstatSync(descriptor).size): SnapshotReader {
+  const read = (offset: number, bytes: Buffer): Buffer => {
+    const { length } = bytes;
+    for (let done = 0; done < length; ) {
+      const count = readSync(descriptor, bytes, done, length - done, offset + done);
+      if (count === 0) throw truncated();
+      done += count;
+    }
+    return bytes;
+  };
+  return new SnapshotReader({ size, read });
 }
 
 function unreadable(path: string, error: unknown): CliError {

@@ -33,6 +33,8 @@ export interface UnaryCall<Init> {
 
 export interface CallStream<Init, Response> extends Disposable {
   send(request: Init): void;
+  /** Tells the server that no request follows. */
+  end(): void;
   /** The timeout of the call applies to each response. The stream is over after a failure. */
   next(): Promise<Response>;
 }
@@ -124,6 +126,7 @@ export class UnaryChannel {
     };
     return {
       send: (request) => void call.write(request),
+      end: () => void call.end(),
       next,
       [Symbol.dispose]: () => call.cancel(),
     };

@@ -6,21 +6,26 @@ import type { KeyspaceKey, KeyspaceLease } from '../../../../lib/api/keyspace/ke
 import { EMPTY, equalBytes, keyAfter, utf8 } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Random } from '../../../../lib/kernel/random.ts';
 import {
   Compare_CompareTarget,
   type PutRequestInit,
   type RequestOpInit,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { CarriedUsers } from '../carried-users.ts';
 import { tooLargeForEtcd } from '../compare-limits.ts';
 import { isSameKey, sizeOf } from '../copy.ts';
 import { ETCD_BATCH } from '../copy-to-etcd.ts';
 import { type EtcdClient, hasCode } from '../etcd-client.ts';
+import { addUsers } from '../etcd-users.ts';
 import { EtcdLeases } from './etcd-leases.ts';
 import type { MoveTarget, Span } from './move-target.ts';
 
 export interface EtcdMoveOptions {
   readonly etcd: EtcdClient;
   readonly clock: Clock;
+  readonly random: Random;
+  readonly users: CarriedUsers;
   /** Identifies the source. Only a move from the same one continues an unfinished move. */
   readonly origin: string;
   readonly note: (text: string) => void;
@@ -104,6 +109,7 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
   }
 
   async prepare(sourceRevision: number): Promise<number> {
+    await this.#options.users.refresh();
     // A holder counts on the whole TTL from its last renewal at the source.
     await this.#leases.renewAll();
     await this.#compact();
@@ -113,8 +119,9 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
     return keys - 1;
   }
 
-  open(): Promise<void> {
-    return this.#transact([deleteOf(MARKER)]);
+  async open(): Promise<void> {
+    const { users } = this.#options;
+    await addUsers(this.#options, users.encoded, () => this.#transact([deleteOf(MARKER)]));
   }
 
   [Symbol.dispose](): void {

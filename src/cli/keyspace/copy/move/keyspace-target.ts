@@ -68,14 +68,15 @@ export class KeyspaceTarget implements MoveTarget {
   }
 
   async prepare(sourceRevision: number): Promise<number> {
+    await this.#load.users.refresh();
     const revision = startAbove(sourceRevision, this.#load.clock.wallNow());
     await this.#amend({ leases: [], keys: [] }, revision);
     return await this.#checkSize();
   }
 
   open(): Promise<void> {
-    const { name, source, keyspaces } = this.#load;
-    return keyspaces.service.open({ name, source }, keyspaces.limit());
+    const { name, source, keyspaces, users } = this.#load;
+    return keyspaces.service.open({ name, source, users: users.encoded }, keyspaces.limit());
   }
 
   #amend(content: KeyspaceContent, revision: number): Promise<void> {

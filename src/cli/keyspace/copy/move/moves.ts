@@ -2,11 +2,13 @@
 
 import type { KeyspaceSettings } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { requestLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
+import type { CarriedUsers } from '../carried-users.ts';
 import { warnIfEtcdAllowsLess } from '../compare-limits.ts';
 import type { CopyResult } from '../copy.ts';
 import { beginLoad, type Copy } from '../copy-from-etcd.ts';
 import type { EtcdClient } from '../etcd-client.ts';
 import { etcdSource } from '../etcd-source.ts';
+import { usersForEtcd } from '../etcd-users.ts';
 import { EtcdMoveTarget } from './etcd-move-target.ts';
 import { KeyspaceTarget } from './keyspace-target.ts';
 import { type Move, type MoveOptions, runMove } from './run-move.ts';
@@ -19,7 +21,12 @@ export async function moveFromEtcd(
   settings: Partial<KeyspaceSettings>,
 ): Promise<CopyResult> {
   const load = await beginLoad({ ...copy, etcd: etcdSource(copy.etcd) }, settings);
-  return await move({ ...copy, start: load.summary, target: new KeyspaceTarget(load) });
+  return await move({
+    ...copy,
+    start: load.summary,
+    users: load.users,
+    target: new KeyspaceTarget(load),
+  });
 }
 
 export async function moveToEtcd(copy: LiveCopy): Promise<CopyResult> {
@@ -30,14 +37,20 @@ export async function moveToEtcd(copy: LiveCopy): Promise<CopyResult> {
   const start = await source.summary();
   // A wrong address fails here, whereas the move would wait for it.
   await copy.etcd.revision();
-  using target = new EtcdMoveTarget({ ...copy, origin: `keyspace ${name} (${start.origin})` });
+  const users = usersForEtcd(copy);
+  await users.refresh();
+  using target = new EtcdMoveTarget({
+    ...copy,
+    users,
+    origin: `keyspace ${name} (${start.origin})`,
+  });
   copy.onProgress({ done: 0 });
-  return await move({ ...copy, start, target });
+  return await move({ ...copy, start, users, target });
 }
 
-async function move(job: LiveCopy & Move): Promise<CopyResult> {
+async function move(job: LiveCopy & Move & { readonly users: CarriedUsers }): Promise<CopyResult> {
   const { name, keyspaces } = job;
   const result = await runMove(job);
   const { liveBytes } = await keyspaces.service.status(name, keyspaces.limit());
-  return { ...result, sizeBytes: liveBytes };
+  return { ...result, sizeBytes: liveBytes, ...job.users.result };
 }

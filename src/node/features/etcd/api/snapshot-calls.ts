@@ -53,7 +53,7 @@ export class SnapshotCalls {
   async snapshot(sink: Stream['sink'], call: EtcdCall): Promise<void> {
     const { keyspace } = call;
     const { clock, router } = this.#options;
-    await readAsRoot(router, stepOf(call, clock));
+    const { auth } = await readAsRoot(router, stepOf(call, clock));
     const count = (change: number): number => {
       const running = (this.#running.get(keyspace) ?? 0) + change;
       if (running === 0) this.#running.delete(keyspace);
@@ -62,14 +62,14 @@ export class SnapshotCalls {
     };
     try {
       if (count(1) > SNAPSHOTS_MAX) throw etcdError('tooManyRequests');
-      await sendSnapshot({ ...this.#options, call, sink });
+      await sendSnapshot({ ...this.#options, call, sink }, auth.exported);
     } finally {
       count(-1);
     }
   }
 }
 
-async function sendSnapshot(stream: Stream): Promise<void> {
+async function sendSnapshot(stream: Stream, users: Uint8Array): Promise<void> {
   const { clock, router, sink } = stream;
   const cursor = new RangeCursor(router, { request: ALL_BY_REVISION });
   // The page is sent after the step, because a sink may wait in it for a client that has stalled.
@@ -78,12 +78,15 @@ async function sendSnapshot(stream: Stream): Promise<void> {
   const { header, value: first } = await readPage();
   const ttls = await readTtls(stream, header.clusterId);
   const leasesMax = ttls.size + Math.min(first.count, LEASES_MAX);
-  const writer = new SnapshotWriter({
-    revision: header.revision,
-    keys: first.count,
-    encodedBytes: first.encodedBytes || first.totalBytes,
-    leases: leasesMax,
-  });
+  const writer = new SnapshotWriter(
+    {
+      revision: header.revision,
+      keys: first.count,
+      encodedBytes: first.encodedBytes || first.totalBytes,
+      leases: leasesMax,
+    },
+    users,
+  );
   const send = (part: Uint8Array): void => {
     for (let at = 0; at < part.length; at += BLOB_BYTES_MAX) {
       const blob = part.subarray(at, at + BLOB_BYTES_MAX);
