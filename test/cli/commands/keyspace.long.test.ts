@@ -207,7 +207,7 @@ test('invalid arguments are rejected with their reason', async () => {
     [['get', 'a', '--keyspace', 'k', '-e', `${node.url}/proxy`], /must not have a path/],
   ];
   for (const [args, reason] of cases) await fails(args, 2, reason);
-  await fails(copy('k', '--from', await findFreeAddress()), 3, /The etcd at .* failed in Range/);
+  await fails(copy('k', '--from', await findFreeAddress()), 3, /The etcd at .* failed in UserList/);
 });
 
 test('a copy from an etcd keeps revisions, versions and leases', async () => {
