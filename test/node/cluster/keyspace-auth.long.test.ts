@@ -7,6 +7,7 @@ import { Permission_Type } from '../../../src/lib/wire/gen/etcd/auth_pb.ts';
 import { Election } from '../../../src/lib/wire/gen/etcd/election_pb.ts';
 import { Lock } from '../../../src/lib/wire/gen/etcd/lock_pb.ts';
 import {
+  AlarmRequest_AlarmAction,
   Auth,
   Cluster,
   KV,
@@ -285,6 +286,33 @@ test('only root manages users, and a user sees only its own roles', async () => 
     call(auth.userChangePassword, { name: 'alice', hashedPassword }, root),
     /cost/,
   );
+});
+
+test('only root disarms an alarm', async () => {
+  const { alice, owner } = await startTenant();
+  const disarm = { action: AlarmRequest_AlarmAction.DEACTIVATE };
+  await assert.rejects(call(Maintenance.methods.alarm, disarm, alice), DENIED);
+  await call(Maintenance.methods.alarm, disarm, owner);
+  await call(Maintenance.methods.alarm, {}, alice);
+});
+
+test('as in etcd, the caller is checked before a TTL or a hash', async () => {
+  const { keyspace, alice, owner } = await startTenant();
+  const granted = call(Lease.methods.leaseGrant, { TTL: 1e10 }, { keyspace });
+  await assert.rejects(granted, { failure: 'userEmpty' });
+  const change = (name: string, at: Target) =>
+    call(auth.userChangePassword, { name, hashedPassword: 'not base64' }, at);
+  await assert.rejects(change('alice', alice), DENIED);
+  await assert.rejects(change('bob', owner), { failure: 'userNotFound' });
+  await assert.rejects(change('alice', owner), { failure: 'noPasswordUser' });
+});
+
+test('a user without a password cannot log in, even after it is given one', async () => {
+  const { owner, logIn } = await startTenant();
+  await call(auth.userAdd, { name: 'bob', options: { noPassword: true } }, owner);
+  await withHash(auth.userChangePassword, { name: 'bob', password: 'secret' }, owner);
+  for (const password of ['', 'secret'])
+    await assert.rejects(logIn('bob', password), { failure: 'noPasswordUser' });
 });
 
 test('users count against the quota and their own limit, which never block a revocation', async () => {

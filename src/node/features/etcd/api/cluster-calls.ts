@@ -73,8 +73,11 @@ export class ClusterCalls {
   /** The alarm ends by itself once the keyspace has space, so there is nothing to deactivate. */
   async alarm({ action, alarm }: AlarmRequest, call: UnaryEtcdCall): Promise<AlarmResponseInit> {
     if (action === AlarmRequest_AlarmAction.ACTIVATE) throw notImplemented('Alarm ACTIVATE');
-    const { header, value } = await this.#options.router.status(call);
-    const isWanted = action === AlarmRequest_AlarmAction.GET && alarm !== AlarmType.CORRUPT;
+    const { router } = this.#options;
+    if (action !== AlarmRequest_AlarmAction.GET)
+      return { header: (await readAsRoot(router, call)).header, alarms: [] };
+    const { header, value } = await router.status(call);
+    const isWanted = alarm !== AlarmType.CORRUPT;
     const noSpace = { memberID: BigInt(value.leaderStoreId), alarm: AlarmType.NOSPACE };
     return { header, alarms: isWanted && value.isFull ? [noSpace] : [] };
   }

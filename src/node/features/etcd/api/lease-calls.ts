@@ -42,7 +42,11 @@ export class LeaseCalls {
     context: KeyspaceContext,
   ): Promise<LeaseGrantResponse> {
     const { router, random } = this.#options;
-    if (TTL > TTL_SECONDS_MAX) throw etcdError('ttlTooLarge');
+    if (TTL > TTL_SECONDS_MAX) {
+      // etcd checks the caller first.
+      await router.status(context);
+      throw etcdError('ttlTooLarge');
+    }
     // Positive, and long enough that `etcdctl` prints it with all its digits.
     const id = ID || (view(generateBytes(random, 8)).readBigUInt64BE() >> 2n) | (1n << 62n);
     const value = { id, ttlSeconds: Math.max(TTL, TTL_SECONDS_MIN), deadline: 0 };

@@ -62,7 +62,12 @@ export class AuthCalls {
     call: KeyspaceContext,
   ): Promise<Headed> {
     const password = plain === '' ? decodeHash(hashedPassword) : await this.#hash(plain, call);
-    const value = { name, password, roles: [], options: undefined };
+    if (password === undefined) {
+      // etcd checks the caller and the user first, and ignores the hash of one without a password.
+      const user = requireUser((await readAsRoot(this.#router, call)).auth, name);
+      if (user.options?.noPassword !== true) throw etcdError('noPasswordUser');
+    }
+    const value = { name, password: password ?? EMPTY, roles: [], options: undefined };
     return this.change({ case: 'setPassword', value }, call);
   }
 
@@ -160,7 +165,8 @@ async function read(
   return { header, auth: await router.auth.at(call.keyspace, authTag) };
 }
 
-function decodeHash(base64: string): Uint8Array {
-  if (base64.length > 1024 || !BASE64.test(base64)) throw etcdError('noPasswordUser');
+/** Undefined if it is malformed. */
+function decodeHash(base64: string): Uint8Array | undefined {
+  if (base64.length > 1024 || !BASE64.test(base64)) return undefined;
   return checkCost(Buffer.from(base64, 'base64'));
 }
