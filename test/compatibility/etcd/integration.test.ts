@@ -1,5 +1,5 @@
-// Runs etcd's own integration tests of the KV, Watch, Lease, Lock and Election services, and of the
-// libraries on top of them. replacements/integration.go skips those that need more than a client.
+// Runs etcd's own integration tests of the KV, Watch, Lease, Auth, Lock and Election services, and
+// of the libraries on top. replacements/integration.go skips those that need more than a client.
 
 import { glob, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -9,14 +9,16 @@ import { copyModule, REPLACEMENTS } from './copied-module.ts';
 import { runGoTests } from './go-tests.ts';
 
 const MODULE = 'go.etcd.io/etcd/tests/v3@v3.7.4';
-/** The other files test membership, authentication, maintenance, the proxy and the transport. */
+/** The other files test membership, maintenance, the proxy and the transport. */
 const FILES = [
   'go.sum',
   'framework/**/!(*_test).go',
   'common/{compact,defrag,endpoint,kv,lease,main,status,txn,watch}_test.go',
+  'common/{auth_util,auth_test,maintenance_auth_test,role_test,user_test}.go',
+  'integration/v3_auth_test.go',
   'integration/{lazy_cluster,main_test,util_test,txn_range_consistency_test}.go',
   'integration/v3{_election,_grpc,_grpc_inflight,_kv,_lease,_stm,election_grpc,lock_grpc}_test.go',
-  'integration/clientv3/{util,kv_test,main_test,mirror_test,namespace_test,txn_test}.go',
+  'integration/clientv3/{util,kv_test,main_test,mirror_test,namespace_test,txn_test,user_test}.go',
   'integration/clientv3/connectivity/{dial,main}_test.go',
   'integration/clientv3/{concurrency,experimental/recipes,lease,naming,watch}/!(example_*).go',
 ];
@@ -28,7 +30,16 @@ const SKIPPED = {
     'TestTLSReloadCopy',
     'TestTLSReloadCopyIPOnly',
   ],
+  'It adds or removes a member': ['TestAuthMemberAdd', 'TestAuthMemberRemove'],
+  'It configures JSON Web Tokens': [
+    'TestAuthJWTExpire',
+    'TestAuthJWTOnly',
+    'TestV3AuthWithLeaseRevokeWithRootJWT',
+  ],
   'It stops a member': [
+    'TestAuthGracefulDisable',
+    'TestAuthRevisionConsistency',
+    'TestAuthTestCacheReload',
     'TestV3HashRestart',
     'TestV3KVInflightRangeRequests',
     'TestV3LeaseCheckpoint',
@@ -43,7 +54,13 @@ const SKIPPED = {
     'TestWatchWithProgressNotify',
     'TestWatchWithProgressNotifyNoEvent',
   ],
-  'Hashes are not implemented': ['TestEndpointHashKV', 'TestV3Hash', 'TestV3HashKV'],
+  'It disarms an alarm, which in a keyspace ends only when there is space': ['TestAuthAlarm'],
+  'Hashes are not implemented': [
+    'TestEndpointHashKV',
+    'TestHashKVWithRootAuth',
+    'TestV3Hash',
+    'TestV3HashKV',
+  ],
   'It expects a first chunk of 10 keys, and a keyspace sends 1,000': ['TestV3RangeStreamCount'],
   'The header of a partial backlog has the last revision sent': ['TestV3WatchProgressWaitsForSync'],
   'It expects a backlog of 10 MiB in one watch response': [
@@ -60,7 +77,6 @@ test("a keyspace passes etcd's integration tests that need only a client", async
   const { directory, source, write, copy } = await copyModule(t, MODULE);
   const text = await readFile(join(REPLACEMENTS, 'integration.go'), 'utf8');
   await write({ path: 'framework/integration/keyspace.go', text });
-  await copy({ from: join(REPLACEMENTS, 'auth_test.go'), to: 'integration/auth_test.go' });
   await copy({ from: join(REPLACEMENTS, 'runner_test.go'), to: 'common/runner_test.go' });
   const declarations = text.match(/^func (?:\(.*?\) )?\w+(?=\()/gm) ?? [];
   const renameReplaced = (code: string): string =>

@@ -6,6 +6,8 @@ import (
 	"go.etcd.io/etcd/tests/v3/framework/integration"
 )
 
+var WithAuth, WithAuthToken, WithEndpoints = integration.WithAuth, integration.WithAuthToken, integration.WithEndpoints
+
 func init() {
 	testRunner = integration.NewIntegrationRunner()
 	clusterTestCases = func() []testCase {

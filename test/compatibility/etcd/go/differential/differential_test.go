@@ -21,6 +21,16 @@ var (
 const pairs = 10
 
 func TestKeyspaceRespondsLikeEtcd(t *testing.T) {
+	runPairs(t, func(p *pair) {
+		p.openWatches()
+		for p.number = range *calls / pairs {
+			p.step()
+		}
+		p.compareEvents()
+	})
+}
+
+func runPairs(t *testing.T, run func(*pair)) {
 	var mutex sync.Mutex
 	total := map[string]int{}
 	var running sync.WaitGroup
@@ -28,10 +38,7 @@ func TestKeyspaceRespondsLikeEtcd(t *testing.T) {
 		running.Go(func() {
 			t.Run(fmt.Sprint("seed=", own), func(t *testing.T) {
 				p := newPair(t, &generator{Rand: rand.New(rand.NewPCG(own, 0)), revision: 1})
-				for p.number = range *calls / pairs {
-					p.step()
-				}
-				p.compareEvents()
+				run(p)
 				mutex.Lock()
 				defer mutex.Unlock()
 				for name, count := range p.tally {

@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
+	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
@@ -29,6 +30,8 @@ type pair struct {
 	tally map[string]int
 	etcd  *grpc.ClientConn
 	nodes []*grpc.ClientConn
+	// Empty for a call without a user.
+	caller tokens
 	watches
 }
 
@@ -43,7 +46,6 @@ func newPair(t *testing.T, random *generator) *pair {
 	for _, endpoint := range keyspace.Endpoints() {
 		p.nodes = append(p.nodes, dial(t, strings.TrimPrefix(endpoint, "http://"), options...))
 	}
-	p.openWatches()
 	return p
 }
 
@@ -51,8 +53,8 @@ func newPair(t *testing.T, random *generator) *pair {
 func (p *pair) compare(c call) bool {
 	ctx, cancel := context.WithTimeout(p.t.Context(), responseWithin)
 	defer cancel()
-	want, wantErr := c.send(ctx, p.etcd)
-	got, gotErr := c.send(ctx, pick(p.random, p.nodes...))
+	want, wantErr := c.send(withToken(ctx, p.caller.want), p.etcd)
+	got, gotErr := c.send(withToken(ctx, p.caller.got), pick(p.random, p.nodes...))
 	if wantErr != nil || gotErr != nil {
 		if !proto.Equal(status.Convert(wantErr).Proto(), status.Convert(gotErr).Proto()) {
 			p.fail(c.request, []any{wantErr, want}, []any{gotErr, got})
@@ -64,6 +66,13 @@ func (p *pair) compare(c call) bool {
 	p.tally[c.name]++
 	p.random.revision = want.GetHeader().GetRevision()
 	return true
+}
+
+func withToken(ctx context.Context, token string) context.Context {
+	if token == "" {
+		return ctx
+	}
+	return metadata.AppendToOutgoingContext(ctx, "token", token)
 }
 
 func (p *pair) requireEqual(request proto.Message, want, got response) {
@@ -94,6 +103,8 @@ func (p *pair) compact() {
 func startEtcd(t *testing.T) string {
 	config := embed.NewConfig()
 	config.Dir, config.UnsafeNoFsync, config.LogLevel = t.TempDir(), true, "fatal"
+	// The tokens of a keyspace do not expire.
+	config.AuthTokenTTL, config.BcryptCost = 86_400, 4
 	anyPort := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
 	config.ListenClientUrls, config.AdvertiseClientUrls = anyPort, anyPort
 	config.ListenPeerUrls, config.AdvertisePeerUrls = anyPort, anyPort
