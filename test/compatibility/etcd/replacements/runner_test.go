@@ -14,3 +14,7 @@ func init() {
 		return []testCase{{name: "NoTLS", config: config.ClusterConfig{ClusterSize: 3}}}
 	}
 }
+
+// Only a skipped test calls these helpers of the membership tests.
+func getMemberIDToEndpoints(...any) (memberIDToEndpoints map[uint64]string) { panic("unreachable") }
+func memberToRemove(...any) (memberID uint64, clusterID uint64)             { panic("unreachable") }

@@ -152,7 +152,12 @@ func (g *generator) userCall() call {
 	case draw < 46:
 		return deleteCall(g.deleteRequest())
 	case draw < 62:
-		return txnCall(g.nestedTxn(2, g.chance(0.5)))
+		txn := g.nestedTxn(2, g.chance(0.5))
+		// Only etcd serves a transaction without any key to a caller without a user.
+		if len(txn.Compare) == 0 {
+			txn.Failure = append(txn.Failure, &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: g.rangeRequest()}})
+		}
+		return txnCall(txn)
 	case draw < 72:
 		return watchCall(g.watchRequest())
 	case draw < 80:
