@@ -79,7 +79,7 @@ spec:
                       message: 'must be the name of a MatrixKVKeyspace in the same namespace'
                 continuous:
                   type: object
-                  description: Saves every change of the keyspace, or of all keyspaces, for a restore to any moment. It covers neither native keys nor users. Use it instead of schedule.
+                  description: Saves every change of the keyspace, or of all keyspaces, for a restore to any moment. It covers neither native keys nor the users of the cluster. Use it instead of schedule.
                   properties:
                     fullEvery:
                       type: string

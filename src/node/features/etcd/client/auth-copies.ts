@@ -78,9 +78,12 @@ export class AuthCopies {
 
   /** The state with this tag, which a response has reported, or a later one. */
   async at(keyspace: string, tag: number): Promise<AuthState> {
-    const held = [this.known(keyspace), AuthState.NONE].find((one) => one?.tag === tag);
-    const found = held ?? this.#options.local(keyspace);
-    return found?.tag === tag ? this.#keep(keyspace, found) : await this.current(keyspace);
+    const known = this.known(keyspace) ?? AuthState.NONE;
+    if (known.tag === tag) return known;
+    const local = this.#options.local(keyspace);
+    // A replica that lags must not bring back an older copy, which would reject new tokens.
+    const isNewer = local?.tag === tag && local.record.revision >= known.record.revision;
+    return isNewer ? this.#keep(keyspace, local) : await this.current(keyspace);
   }
 
   /** It includes every change that was acknowledged before the call. */
