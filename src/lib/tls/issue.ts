@@ -27,16 +27,24 @@ export interface CertificateRequest extends Validity {
 }
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
+const RSA = {
+  name: 'RSASSA-PKCS1-v1_5',
+  modulusLength: 3072,
+  publicExponent: Uint8Array.of(1, 0, 1),
+  hash: 'SHA-256',
+} as const;
 const { keyCertSign, cRLSign, digitalSignature } = x509.KeyUsageFlags;
 
+/** With `isRsa`, the key is in PKCS #1, for other programs that can read nothing else. */
 export async function createAuthority(
-  request: Validity & { readonly commonName: string },
+  request: Validity & { readonly commonName: string; readonly isRsa?: boolean },
 ): Promise<KeyPair> {
-  const keys = await generateKeys();
+  const algorithm = request.isRsa === true ? RSA : ALGORITHM;
+  const keys = await generateKeys(algorithm);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     ...datesOf(request),
     name: [{ CN: [request.commonName] }],
-    signingAlgorithm: ALGORITHM,
+    signingAlgorithm: algorithm,
     keys,
     extensions: [
       new x509.BasicConstraintsExtension(true, 0, true),
@@ -78,8 +86,10 @@ export async function issueCertificate(
   return toKeyPair(certificate, keys.privateKey);
 }
 
-function generateKeys(): Promise<CryptoKeyPair> {
-  return crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+function generateKeys(
+  algorithm: typeof ALGORITHM | typeof RSA = ALGORITHM,
+): Promise<CryptoKeyPair> {
+  return crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
 }
 
 async function importKeys(pem: string): Promise<CryptoKeyPair> {
@@ -96,6 +106,7 @@ function datesOf({ notBefore, notAfter }: Validity): { notBefore: Date; notAfter
 }
 
 function toKeyPair(certificate: x509.X509Certificate, privateKey: CryptoKey): KeyPair {
-  const key = KeyObject.from(privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
+  const type = privateKey.algorithm.name === RSA.name ? 'pkcs1' : 'pkcs8';
+  const key = KeyObject.from(privateKey).export({ type, format: 'pem' }).toString();
   return { cert: `${certificate.toString('pem')}\n`, key };
 }

@@ -156,7 +156,7 @@ function fingerprintOf({ cert }: KeyPair): string | undefined {
   return certificatesIn(cert)[0]?.fingerprint256;
 }
 
-function validity(clock: Clock, durationMs: number): Validity {
+export function validity(clock: Clock, durationMs: number): Validity {
   const notBefore = clock.wallNow() - Math.min(BACKDATE_MS_MAX, durationMs / 10);
   return { notBefore, notAfter: notBefore + durationMs };
 }

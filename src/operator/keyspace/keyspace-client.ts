@@ -2,13 +2,13 @@
 
 import { USER } from '../../lib/api/admin/auth.ts';
 import { readKeyspaceStatus } from '../../lib/api/keyspace/keyspace-codec.ts';
-import type { KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
+import type { KeyspaceChanges, KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
 import { listOf } from '../../lib/kernel/json-shape.ts';
 import { type DatabaseClient, NotFoundError } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import type { Stored } from './keyspace-world.ts';
-import { userPrefixOf } from './resource.ts';
+import { isAuthorityUser, userPrefixOf } from './resource.ts';
 
 export interface KeyspaceTarget {
   readonly database: DatabaseClient;
@@ -47,10 +47,20 @@ export async function createKeyspace(
 
 export async function configureKeyspace(
   { database, node, resource }: KeyspaceTarget,
-  settings: Partial<KeyspaceSettings>,
+  settings: KeyspaceChanges,
 ): Promise<void> {
   const path = `/v1/keyspaces/${resource.metadata.name}/configure`;
   await database.request(node, { method: 'POST', path, body: { ...settings } });
+}
+
+/** One request, because the authority's certificates may do everything without authentication. */
+export function trustAuthority(target: KeyspaceTarget, pem: string): Promise<void> {
+  return configureKeyspace(target, { clientAuthorities: pem, authEnabled: true });
+}
+
+export async function createUser({ database, node }: KeyspaceTarget, user: string): Promise<void> {
+  const path = `/v1/auth/users/${user}/grant`;
+  await database.request(node, { method: 'POST', path, body: { roles: [] } });
 }
 
 /** The user gets a role of its own name, whose only permission is the keyspace. */
@@ -65,7 +75,10 @@ export async function grantUser(
 }
 
 /** The user is deleted last, because a later reconcile finds unfinished work by it. */
-export async function revokeUser({ database, node }: KeyspaceTarget, user: string): Promise<void> {
+export async function revokeUser(target: KeyspaceTarget, user: string): Promise<void> {
+  const { database, node } = target;
+  if (isAuthorityUser(user))
+    await configureKeyspace(target, { clientAuthorities: '' }).catch(ignoreNotFound);
   for (const path of [`/v1/auth/roles/${user}`, `/v1/auth/users/${user}`]) {
     await database.request(node, { method: 'DELETE', path }).catch(ignoreNotFound);
   }

@@ -3,10 +3,12 @@
 import { AssertionError, must, unreachable } from '../../lib/kernel/assert.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
-import { clusterNameOf, MINUTE_MS } from '../cluster/spec-fields.ts';
+import { authoritiesIn } from '../../lib/tls/chain.ts';
+import { createAuthority } from '../../lib/tls/issue.ts';
+import { clusterNameOf, HOUR_MS, MINUTE_MS } from '../cluster/spec-fields.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
-import { signCertificate } from '../execute/certificates.ts';
+import { signCertificate, validity } from '../execute/certificates.ts';
 import { deleteObject, writeObject } from '../execute/object-writer.ts';
 import { KINDS, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
@@ -23,17 +25,21 @@ import { fullConditionOf, NOT_REPORTED } from './full-condition.ts';
 import {
   configureKeyspace,
   createKeyspace,
+  createUser,
   grantUser,
   type KeyspaceTarget,
   readUsers,
   revokeUser,
+  trustAuthority,
 } from './keyspace-client.ts';
-import { withKeyPair } from './keyspace-objects.ts';
+import { authoritySecretOf, withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceAction } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
 import { describeForeign, describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
 import {
+  authorityUserOf,
   FINALIZER,
+  isAuthorityUser,
   isObjectOf,
   type MatrixKVKeyspace,
   newUserOf,
@@ -61,6 +67,8 @@ interface Context extends KeyspaceControllerOptions {
 const REQUEUE_BUSY_MS = 10_000;
 /** Long, because each reconcile wakes a hibernating keyspace. */
 const REQUEUE_IDLE_MS = 5 * MINUTE_MS;
+/** Kamaji signs for ten years at any time, and does not notice that an authority expires. */
+const CLIENT_AUTHORITY_LIFETIME_MS = 100 * 365 * 24 * HOUR_MS;
 
 /** Returns the time until the next reconcile, or undefined if the resource needs none. */
 export async function reconcileKeyspace(
@@ -149,7 +157,10 @@ async function finalize(
     // An interrupted grant leaves a role without a user.
     const own = newUserOf(context.resource);
     const users = new Set([own, ...(await readUsers(target)).map(({ name }) => name)]);
-    for (const user of users) await revokeUser(target, user);
+    // An unavailable keyspace delays only the removal of its authority.
+    const order = (user: string): number => Number(isAuthorityUser(user));
+    for (const user of [...users].sort((a, b) => order(a) - order(b)))
+      await revokeUser(target, user);
   }
   const finalizers = context.resource.metadata.finalizers?.filter((name) => name !== FINALIZER);
   await patchMetadata(context, { finalizers });
@@ -170,6 +181,10 @@ async function execute(
       const { pair } = await signCertificate(request, { ...context, cluster: cluster.cluster });
       return write(withKeyPair(action.object, pair), context);
     }
+    case 'create-authority':
+      return createClientAuthority(cluster, context);
+    case 'trust':
+      return trustAuthority(targetOf(cluster, context), action.pem);
     case 'annotate-cluster': {
       const metadata = { annotations: { [KEYSPACES_ANNOTATION]: 'true' } };
       await context.kube.patch(KINDS.cluster, keyOf(cluster.cluster), { metadata });
@@ -194,6 +209,20 @@ async function execute(
     default:
       return unreachable(action);
   }
+}
+
+/** After an interruption, the next reconcile finds the user, and replaces the authority. */
+async function createClientAuthority(cluster: World, context: Context): Promise<void> {
+  const { resource, clock } = context;
+  // The common name selects the keyspace. Kamaji 1.0 signs only with RSA.
+  const request = { commonName: objectName(resource), isRsa: true };
+  const dates = validity(clock, CLIENT_AUTHORITY_LIFETIME_MS);
+  const { cert, key } = await createAuthority({ ...request, ...dates });
+  const authority = must(authoritiesIn(cert)[0], 'The certificate is that of an authority');
+  const target = targetOf(cluster, context);
+  await createUser(target, authorityUserOf(resource, authority));
+  await trustAuthority(target, authority.pem);
+  await write(authoritySecretOf({ resource, cluster }, { cert: authority.pem, key }), context);
 }
 
 function targetOf(cluster: World, { database, resource }: Context): KeyspaceTarget {

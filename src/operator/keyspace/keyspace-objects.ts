@@ -1,4 +1,4 @@
-// Builds the Service, the Secret and cert-manager's Certificate of a keyspace.
+// Builds the Service, the Secrets and cert-manager's Certificate of a keyspace.
 
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { clientUri } from '../../lib/tls/identity.ts';
@@ -13,13 +13,15 @@ import { clusterIdOf } from '../model/world.ts';
 import { certificateSpec } from '../objects/tls-objects.ts';
 import { type UserInput, userOf } from './keyspace-user.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
-import { hostOf, issuedName, labelsOf, objectName } from './resource.ts';
+import { authoritySecretName, hostOf, issuedName, labelsOf, objectName } from './resource.ts';
 
 type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
 
 const ETCD_PORT = 2379;
 
 export const SECRET_KEYS = ['endpoints', TLS_KEYS.ca, TLS_KEYS.cert, TLS_KEYS.key] as const;
+
+export const AUTHORITY_KEY = 'ca.key';
 
 /** The target is the client port, so the cluster's NetworkPolicy applies unchanged. */
 export function serviceOf({ resource, cluster }: Input): KubeObject {
@@ -44,6 +46,14 @@ export function withKeyPair(secret: Secret, { cert, key }: KeyPair): Secret {
   return { ...secret, data: { ...secret.data, ...pair } };
 }
 
+/** Kamaji signs with the first certificate of one file, and verifies the nodes with all of them. */
+export function authoritySecretOf({ resource, cluster }: Input, { cert, key }: KeyPair): Secret {
+  const bundle = [cert, ...(cluster.tls?.trusted ?? []).map(({ pem }) => pem)].join('');
+  const data = { [TLS_KEYS.ca]: encode(bundle), [AUTHORITY_KEY]: encode(key) };
+  const name = authoritySecretName(resource);
+  return owned(resource, { kind: KINDS.secret, name, body: { data } });
+}
+
 export function certificateOf(input: UserInput, tls: TlsSpec): KubeObject {
   const { resource } = input;
   const secret = { name: issuedName(resource), labels: labelsOf(resource) };
@@ -60,10 +70,12 @@ export function clientProfileOf(input: UserInput, tls: TlsSpec): CertificateProf
 
 function owned(
   resource: KubeObject,
-  { kind: { apiVersion, kind }, body }: { readonly kind: Kind; readonly body: JsonObject },
+  parts: { readonly kind: Kind; readonly name?: string; readonly body: JsonObject },
 ): KubeObject {
+  const { name = objectName(resource), body } = parts;
+  const { apiVersion, kind } = parts.kind;
   const metadata = {
-    name: objectName(resource),
+    name,
     namespace: resource.metadata.namespace ?? 'default',
     labels: { ...labelsOf(resource), [LABELS.managedBy]: MANAGER },
     ownerReferences: [{ ...referenceTo(resource), controller: true }],

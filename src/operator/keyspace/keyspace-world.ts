@@ -13,6 +13,7 @@ export interface KeyspaceWorld {
   readonly cluster: World;
   readonly service: KubeObject | undefined;
   readonly secret: Secret | undefined;
+  readonly authoritySecret: Secret | undefined;
   readonly certificate: Certificate | undefined;
   /** cert-manager's Secret. It is read only if the cluster has an issuer. */
   readonly issued: Secret | undefined;
@@ -24,7 +25,7 @@ export interface KeyspaceWorld {
 
 export interface Stored {
   readonly keyspace:
-    | Pick<KeyspaceStatus, 'phase' | 'full' | 'oversizedPutBytes' | keyof KeyspaceSettings>
+    | Pick<KeyspaceStatus, 'phase' | 'full' | 'auth' | 'oversizedPutBytes' | keyof KeyspaceSettings>
     | undefined;
   /** The users of this resource and of earlier ones with its name. */
   readonly users: readonly { readonly name: string; readonly hasRole: boolean }[];
@@ -39,6 +40,9 @@ export type KeyspaceAction =
       readonly authority: string;
       readonly profile: CertificateProfile;
     }
+  /** Creates a client authority, lets the keyspace trust it, and then writes its Secret. */
+  | { readonly type: 'create-authority' }
+  | { readonly type: 'trust'; readonly pem: string }
   | { readonly type: 'annotate-cluster' | 'add-finalizer' | 'mark-stored' }
   | { readonly type: 'create' | 'configure'; readonly settings: Partial<KeyspaceSettings> }
   | { readonly type: 'grant' | 'revoke'; readonly user: string };

@@ -14,7 +14,7 @@ import { describeRestore } from '../status/restore-status.ts';
 import { readStored } from './keyspace-client.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
 import { clientTlsOf, publishedLeafOf } from './plan-secret.ts';
-import { hostOf, issuedName, objectName } from './resource.ts';
+import { authoritySecretName, hostOf, issuedName, objectName } from './resource.ts';
 
 type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
 
@@ -29,9 +29,10 @@ export async function observeKeyspace(input: Input, clients: Clients): Promise<K
   const read = (kind: Kind, name = objectName(resource)): Promise<KubeObject | undefined> =>
     clients.kube.get(kind, { namespace, name });
   const tls = clientTlsOf(cluster);
-  const [service, secret, certificate, issued, stored] = await Promise.all([
+  const [service, secret, authoritySecret, certificate, issued, stored] = await Promise.all([
     read(KINDS.service),
     read(KINDS.secret),
+    read(KINDS.secret, authoritySecretName(resource)),
     cluster.tls?.hasCertManager ? read(KINDS.certificate) : undefined,
     tls?.spec.issuerRef && read(KINDS.secret, issuedName(resource)),
     observeStored(input, clients),
@@ -39,7 +40,7 @@ export async function observeKeyspace(input: Input, clients: Clients): Promise<K
   // Later node certificates keep the name, so the check ends once the Secret is published.
   const isNew = tls !== undefined && publishedLeafOf({ ...input, secret, stored }) === undefined;
   const lacksHost = isNew ? await findWithoutHost(input, clients) : '';
-  return { ...input, service, secret, certificate, issued, stored, lacksHost };
+  return { ...input, service, secret, authoritySecret, certificate, issued, stored, lacksHost };
 }
 
 /** For a cluster whose nodes give no view. */

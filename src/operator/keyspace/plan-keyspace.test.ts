@@ -4,21 +4,35 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_KEYSPACE_SETTINGS } from '../../lib/api/keyspace/keyspace-service.ts';
 import { must } from '../../lib/kernel/assert.ts';
+import { KEYSPACE_AUTH_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { authoritiesIn } from '../../lib/tls/chain.ts';
+import { createAuthority } from '../../lib/tls/issue.ts';
 import { DAY_MS, TestAuthority } from '../../lib/tls/testing/test-authority.ts';
 import { KEYSPACES_ANNOTATION, profileOf } from '../cluster/tls-names.ts';
 import { readTlsSpec, type TlsMode } from '../cluster/tls-spec.ts';
 import type { KubeObject, Secret } from '../kube/objects.ts';
 import type { Leaf, TlsState } from '../model/tls-state.ts';
-import type { World } from '../model/world.ts';
+import { trustedDatabaseOf, type World } from '../model/world.ts';
 import { textIn } from '../observe/certificates.ts';
 import { no } from '../status/finding.ts';
 import { clusterOf, NOW, TLS_OPTIONS, worldOf } from '../testing/test-world.ts';
 import { fullConditionOf } from './full-condition.ts';
-import { certificateOf, secretOf, serviceOf, withKeyPair } from './keyspace-objects.ts';
-import type { KeyspaceWorld } from './keyspace-world.ts';
+import {
+  authoritySecretOf,
+  certificateOf,
+  secretOf,
+  serviceOf,
+  withKeyPair,
+} from './keyspace-objects.ts';
+import type { KeyspaceWorld, Stored } from './keyspace-world.ts';
 import { describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
-import { FINALIZER, labelsOf, type MatrixKVKeyspace, STORED_IN } from './resource.ts';
+import {
+  authorityUserOf,
+  FINALIZER,
+  labelsOf,
+  type MatrixKVKeyspace,
+  STORED_IN,
+} from './resource.ts';
 
 const USER = 'matrixkvkeyspace:tenant:uid-1';
 const URI = `matrixkv://demo-0a1b2c3d/user/${USER}`;
@@ -32,6 +46,7 @@ const RESOURCE: MatrixKVKeyspace = {
   spec: { cluster: 'demo' },
 };
 const [OLD, NEW] = [await TestAuthority.inHierarchy('old'), await TestAuthority.inHierarchy('new')];
+const OWN = await createAuthority({ commonName: 'tenant-etcd', notBefore: 0, notAfter: NOW });
 
 interface TlsFacts {
   readonly hasIssuer?: boolean;
@@ -238,6 +253,62 @@ test('cert-manager must issue again after the node certificate has left its auth
   assert.deepEqual(stepsOf(own), ['delete Certificate']);
 });
 
+test('a client authority precedes the Secret, and needs TLS and a recent cluster', () => {
+  const resource = { ...RESOURCE, spec: { clientAuthority: true } };
+  const lastSteps = (cluster: World): readonly string[] =>
+    stepsOf({ ...fresh(cluster), resource }).slice(-2);
+  assert.deepEqual(lastSteps(withTls()), ['create-authority', 'issue Secret']);
+  const older = atVersion(withTls(), KEYSPACE_AUTH_VERSION - 1);
+  for (const cluster of [worldOf(), withTls({ modes: ['Prefer', 'Require'] }), older]) {
+    assert.deepEqual(lastSteps(cluster), ['mark-stored', 'AuthorityNotSupported']);
+  }
+});
+
+test('a keyspace gets its authority and its authentication back', async () => {
+  const world = await withAuthority();
+  assert.deepEqual(stepsOf(world), []);
+  const set = must(world.stored.keyspace?.auth, 'It has an authority');
+  const more = [...set.clientAuthorities, 'another'];
+  const changes = [{ enabled: false }, { clientAuthorities: [] }, { clientAuthorities: more }];
+  for (const auth of [undefined, ...changes.map((change) => ({ ...set, ...change }))]) {
+    const stored = { ...world.stored, keyspace: { ...OPEN, auth } };
+    const { actions } = planKeyspace({ ...world, stored });
+    assert.deepEqual(actions, [{ type: 'trust', pem: authorityOf(OWN).pem }]);
+  }
+  const lost = { ...world.stored, keyspace: undefined };
+  assert.deepEqual(stepsOf({ ...world, stored: lost }), ['KeyspaceLost']);
+});
+
+test('an authority is replaced unless both its Secret and the cluster have it', async () => {
+  const world = await withAuthority();
+  const corrupt = authoritySecretOf(world, { cert: OWN.cert, key: '' });
+  const other = await createAuthority({ commonName: 'other', notBefore: 0, notAfter: NOW });
+  for (const authoritySecret of [undefined, corrupt, authoritySecretOf(world, other)]) {
+    assert.deepEqual(stepsOf({ ...world, authoritySecret }), ['revoke', 'create-authority']);
+  }
+  const revoked = { ...world.stored, users: world.stored.users.slice(0, 1) };
+  assert.deepEqual(stepsOf({ ...world, stored: revoked }), ['create-authority']);
+});
+
+test("an authority's Secret follows the cluster's authorities, even if no node responds", async () => {
+  const cluster = withTls({ trusted: [OLD, NEW] });
+  const world = { ...(await withAuthority()), cluster, stored: no('ClusterNotAvailable', '') };
+  const { object } = Object(planKeyspace(world).actions.at(-1));
+  assert.deepEqual(authoritiesIn(textIn(object, 'ca.crt')), [OWN, OLD, NEW].map(authorityOf));
+  assert.equal(textIn(object, 'ca.key'), OWN.key);
+});
+
+test('the operator removes only the authority and the Secret that it has created', async () => {
+  const world = await withAuthority();
+  const without = { ...world, resource: { ...world.resource, spec: {} } };
+  assert.deepEqual(stepsOf(without), ['revoke', 'delete Secret']);
+  assert.deepEqual(stepsOf({ ...without, authoritySecret: undefined }), ['revoke']);
+  const stored = { ...world.stored, users: world.stored.users.slice(0, 1) };
+  const authoritySecret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'foreign' } };
+  assert.deepEqual(stepsOf({ ...without, stored, authoritySecret }), []);
+  assert.deepEqual(stepsOf({ ...world, authoritySecret }), ['NameConflict']);
+});
+
 test('only the node certificate of an annotated cluster has the names of keyspaces', () => {
   const hostsOf = (cluster: KubeObject): readonly string[] =>
     profileOf({ cluster, clusterId: 'id', tls: readTlsSpec({}), keyspaceServices: [] }, 'node')
@@ -265,7 +336,8 @@ function secretIn(world: KeyspaceWorld): Secret {
 }
 
 function fresh(cluster: World): KeyspaceWorld {
-  const objects = { service: undefined, secret: undefined, certificate: undefined };
+  const secrets = { secret: undefined, authoritySecret: undefined };
+  const objects = { ...secrets, service: undefined, certificate: undefined };
   const stored = { keyspace: undefined, users: [] };
   return { resource: RESOURCE, cluster, ...objects, issued: undefined, stored, lacksHost: '' };
 }
@@ -286,6 +358,20 @@ async function settled(cluster: World): Promise<KeyspaceWorld> {
     stored: { keyspace: OPEN, users: [{ name: USER, hasRole: true }] },
     ...(tls.issuerRef && { certificate: certificateOf(input, tls), issued: secret }),
   };
+}
+
+/** Like `settled`, and the keyspace trusts the authority `OWN`, which is in its Secret. */
+async function withAuthority(): Promise<KeyspaceWorld & { readonly stored: Stored }> {
+  const world = await settled(withTls());
+  const resource = { ...world.resource, spec: { clientAuthority: true } };
+  const own = authorityOf(OWN);
+  const auth = { enabled: true, users: 1, roles: 0, clientAuthorities: [own.fingerprint] };
+  const users = [
+    { name: USER, hasRole: true },
+    { name: authorityUserOf(resource, own), hasRole: false },
+  ];
+  const authoritySecret = authoritySecretOf(world, { cert: own.pem, key: OWN.key });
+  return { ...world, resource, authoritySecret, stored: { keyspace: { ...OPEN, auth }, users } };
 }
 
 /** The certificate is valid for nine days. */
@@ -332,10 +418,15 @@ function withTls(facts: TlsFacts = {}): World {
     kind: 'Pod',
     metadata: { name: `demo-data-${index}`, labels: { 'matrixkv.io/tls': mode } },
   }));
-  return { ...world, tls, pods, owned: [] };
+  return atVersion({ ...world, tls, pods, owned: [] }, KEYSPACE_AUTH_VERSION);
 }
 
-function authorityOf({ cert }: TestAuthority): Leaf['authority'] {
+function atVersion(world: World, clusterVersion: number): World {
+  const database = must(trustedDatabaseOf(world), 'A node has responded');
+  return { ...world, database: { ...database, clusterVersion } };
+}
+
+function authorityOf({ cert }: { readonly cert: string }): Leaf['authority'] {
   return must(authoritiesIn(cert)[0], 'It is an authority');
 }
 

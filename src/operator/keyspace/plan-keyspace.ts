@@ -10,8 +10,18 @@ import { describeRestored } from '../status/restore-status.ts';
 import { serviceOf } from './keyspace-objects.ts';
 import { userOf } from './keyspace-user.ts';
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld, Stored } from './keyspace-world.ts';
+import { planAuthority } from './plan-authority.ts';
 import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
-import { FINALIZER, isObjectOf, labelsOf, objectName, STORED_IN, settingsOf } from './resource.ts';
+import {
+  FINALIZER,
+  hasClientAuthority,
+  isAuthorityUser,
+  isObjectOf,
+  labelsOf,
+  objectName,
+  STORED_IN,
+  settingsOf,
+} from './resource.ts';
 
 export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const { stored } = world;
@@ -19,15 +29,16 @@ export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   if (blocker !== undefined) return { actions: [], problem: blocker };
   const objects = [...planService(world), ...planIssuer(world)];
   const database = 'users' in stored ? planStored(world, stored) : { actions: [], problem: stored };
+  const authority = planAuthority(world, { isOpen: database.problem === undefined });
+  const others = [...objects, ...database.actions, ...authority.actions];
   const secret = planSecret(world);
-  const problem = database.problem ?? secret.problem ?? describeHost(world);
+  const problem = database.problem ?? authority.problem ?? secret.problem ?? describeHost(world);
   // A renewal must not wait for the nodes.
-  if (publishedLeafOf(world) !== undefined) {
-    return { actions: [...secret.actions, ...objects, ...database.actions], problem };
-  }
+  if (publishedLeafOf(world) !== undefined)
+    return { actions: [...secret.actions, ...others], problem };
   // A pod that mounts a new Secret then starts when it can connect, instead of crashing until then.
   const last = problem === undefined ? secret.actions : [];
-  return { actions: [...objects, ...database.actions, ...last], problem };
+  return { actions: [...others, ...last], problem };
 }
 
 /** The keyspace is still ready, because its clients can read the key, and write all others. */
@@ -45,7 +56,8 @@ function blockerOf(world: KeyspaceWorld): Finding | undefined {
   const { resource, cluster, service, secret, certificate, issued } = world;
   if (cluster.spec.isPaused) return no('ClusterPaused', 'the cluster has spec.paused');
   const hasIssuer = clientTlsOf(cluster)?.spec.issuerRef !== undefined;
-  const needed = [service, secret, hasIssuer ? certificate : undefined];
+  const authority = hasClientAuthority(resource) ? world.authoritySecret : undefined;
+  const needed = [service, secret, authority, hasIssuer ? certificate : undefined];
   const foreign =
     needed.find((object) => object !== undefined && !isObjectOf(object, resource)) ??
     // cert-manager copies the labels, and may make the Certificate the owner.
@@ -69,7 +81,7 @@ function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): Keyspace
   const { resource, cluster } = world;
   const user = userOf(world);
   // Such users outlive a restore, a removed finalizer, or a cluster that kept its volumes.
-  const earlier = users.filter(({ name }) => name !== user);
+  const earlier = users.filter(({ name }) => name !== user && !isAuthorityUser(name));
   const actions = earlier.map(({ name }): KeyspaceAction => ({ type: 'revoke', user: name }));
   if (clientTlsOf(cluster) !== undefined) {
     if (!resource.metadata.finalizers?.includes(FINALIZER)) actions.push({ type: 'add-finalizer' });

@@ -3,6 +3,7 @@
 
 import type { KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
+import type { Authority } from '../../lib/tls/chain.ts';
 import type { ClusterCondition } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { belongsTo } from '../cluster/ownership.ts';
@@ -19,7 +20,7 @@ export interface MatrixKVKeyspace extends KubeObject {
   };
 }
 
-/** Holds a deleted resource until its user is deleted. */
+/** Holds a deleted resource until its users are deleted. */
 export const FINALIZER = 'matrixkv.io/revoke-access';
 
 /** The uid of the cluster that has had the keyspace. A user removes it to get an empty one. */
@@ -42,6 +43,10 @@ export function settingsOf({ spec = {} }: MatrixKVKeyspace): Partial<KeyspaceSet
   };
 }
 
+export function hasClientAuthority({ spec = {} }: MatrixKVKeyspace): boolean {
+  return spec['clientAuthority'] === true;
+}
+
 export function labelsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {
   return { [LABELS.name]: KEYSPACE_APPLICATION, [LABELS.instance]: metadata.name };
 }
@@ -60,6 +65,10 @@ export function issuedName(resource: KubeObject): string {
   return `${objectName(resource)}-issued`;
 }
 
+export function authoritySecretName(resource: KubeObject): string {
+  return `${objectName(resource)}-ca`;
+}
+
 export function hostOf(resource: KubeObject): string {
   return `${objectName(resource)}.${resource.metadata.namespace ?? 'default'}.svc`;
 }
@@ -67,6 +76,15 @@ export function hostOf(resource: KubeObject): string {
 /** The uid keeps old certificates from working for a new resource. */
 export function newUserOf(resource: KubeObject): string {
   return `${userPrefixOf(resource)}${resource.metadata.uid}`;
+}
+
+/** This user has no roles. It records that the operator has given the keyspace the authority. */
+export function authorityUserOf(resource: KubeObject, { fingerprint }: Authority): string {
+  return `${userPrefixOf(resource)}authority-${fingerprint.replaceAll(':', '').slice(0, 32)}`;
+}
+
+export function isAuthorityUser(user: string): boolean {
+  return user.includes(':authority-');
 }
 
 /** The users of all resources that have had this name start with it. */

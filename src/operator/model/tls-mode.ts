@@ -31,6 +31,11 @@ export function usesTls(objects: Objects): boolean {
   return modesInUse(objects).some((mode) => mode !== 'Off');
 }
 
+/** Every node authenticates its clients. */
+export function requiresTls(objects: Objects): boolean {
+  return modesInUse(objects).join() === 'Require';
+}
+
 /** The state of a cluster that needs certificates: it uses TLS, or is about to. */
 export function activeTlsOf(world: World): TlsState | undefined {
   return world.spec.tls !== undefined || usesTls(world) ? world.tls : undefined;

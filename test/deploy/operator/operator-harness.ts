@@ -106,7 +106,7 @@ export class Scenario {
   /** The response to GET /v1/restore. */
   restore: JsonObject = { state: 'in-use' };
   clusterVersion = 2;
-  /** The URL of a real node without TLS, which serves the requests about keyspaces and users. */
+  /** The URL of a real node, which serves the requests about keyspaces and users. */
   keyspaceNode: string | undefined;
   /** The warnings that the operator logged about backups and keyspaces. */
   readonly warnings: string[] = [];
@@ -321,7 +321,8 @@ export class Scenario {
     if (/^\/v1\/(keyspaces|auth|stats)/.test(pathname)) {
       if (this.keyspaceNode === undefined) throw new Error('No node responds');
       const url = `${this.keyspaceNode}${pathname}${search}`;
-      return httpFetch(this.#clock)(url, { ...request, tls: undefined });
+      const tls = url.startsWith('https:') ? request.tls : undefined;
+      return httpFetch(this.#clock)(url, { ...request, tls });
     }
     const isHealth = pathname === '/v1/health';
     const body = isHealth ? await this.#respondAsNode() : this.#respondAsProphet(pathname);

@@ -90,6 +90,11 @@ spec:
                   minimum: 128
                   maximum: 1024
                   description: The limit on the operations of a transaction, like --max-txn-ops of etcd. If omitted, a new keyspace gets 128, and an existing one keeps its limit.
+                clientAuthority:
+                  type: boolean
+                  description: >-
+                    Publishes a certificate authority of this keyspace only, with its key, in the Secret NAME-etcd-ca, and enables
+                    etcd's authentication. Kamaji needs it. Turning it off revokes the authority. The cluster must require TLS.
             status:
               type: object
               # Without it, kstatus takes a resource that the operator has not seen for ready.

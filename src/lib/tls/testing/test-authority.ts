@@ -94,6 +94,24 @@ export class TestAuthority {
   }
 }
 
+/** A certificate with only a common name, from the first authority in `cert`, whose key is RSA. */
+export async function issueWithRsa({ cert, key }: KeyPair, commonName: string): Promise<KeyPair> {
+  const signingAlgorithm = { name: 'RSASSA-PKCS1-v1_5', hash: 'SHA-256' };
+  const pkcs8 = createPrivateKey(key).export({ type: 'pkcs8', format: 'der' });
+  const keys = await crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
+  const certificate = await x509.X509CertificateGenerator.create({
+    subject: `CN=${commonName}`,
+    issuer: new x509.X509Certificate(x509.PemConverter.decodeFirst(cert)).subjectName,
+    notBefore: new Date(Date.now() - DAY_MS),
+    notAfter: new Date(Date.now() + 3650 * DAY_MS),
+    signingAlgorithm,
+    publicKey: keys.publicKey,
+    signingKey: await crypto.subtle.importKey('pkcs8', pkcs8, signingAlgorithm, false, ['sign']),
+  });
+  const own = KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' });
+  return { cert: certificate.toString('pem'), key: own.toString() };
+}
+
 /** Writes the files that `--tls-dir` names. */
 export async function writeTlsDirectory(
   directory: string,
