@@ -58,6 +58,10 @@ spec:
               message: 'metadata.name must start with a letter, end with a letter or digit, and have at most 40 characters from a-z, 0-9 and -'
             - rule: "!self.metadata.name.endsWith('-peers')"
               message: 'metadata.name must not end in -peers, which could collide with the peer Service of another cluster'
+            # Clients in other namespaces dial the cluster's Service, and such a name would select a keyspace.
+            - rule: "!self.metadata.name.endsWith('-etcd') || !has(self.spec.allowedNamespaces) || size(self.spec.allowedNamespaces) == 0"
+              fieldPath: .spec.allowedNamespaces
+              message: 'needs a cluster whose name does not end in -etcd'
             # The status has neither version until the cluster has bootstrapped.
             - rule: >-
                 self.spec.replication == oldSelf.spec.replication || !has(oldSelf.status)
@@ -90,6 +94,9 @@ spec:
                 - rule: self.data.replicas >= self.replication
                   fieldPath: .data.replicas
                   message: 'must be at least spec.replication, because each replica of a shard needs its own data node'
+                - rule: "!has(self.allowedNamespaces) || size(self.allowedNamespaces) == 0 || (has(self.tls) && self.tls.mode == 'Require')"
+                  fieldPath: .allowedNamespaces
+                  message: 'needs spec.tls with the mode Require, because no other cluster isolates its keyspaces'
               properties:
                 version:
                   type: string
@@ -460,8 +467,8 @@ spec:
                       type: object
                       default: {enabled: true}
                       description: >-
-                        With Require, a NetworkPolicy admits only the cluster's namespace, the operator, Prometheus and the
-                        listed clients. It does not restrict egress.
+                        With Require, a NetworkPolicy admits only the cluster's namespace, allowedNamespaces, the operator,
+                        Prometheus and the listed clients. It does not restrict egress.
                       properties:
                         enabled: {type: boolean, default: true, description: Whether the operator creates the NetworkPolicy.}
                         clients:
@@ -531,6 +538,34 @@ spec:
                                     maxItems: 16
                                     description: Ranges to exclude.
                                     items: {type: string, maxLength: 49}
+                allowedNamespaces:
+                  type: array
+                  maxItems: 1000
+                  description: >-
+                    Other namespaces whose MatrixKVKeyspaces may use this cluster, which must require TLS. Removing one revokes its
+                    access, and keeps its data.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys: [name]
+                  items:
+                    type: object
+                    required: [name]
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 63
+                        description: The name of the namespace.
+                        x-kubernetes-validations:
+                          - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                            message: 'must be the name of a namespace'
+                      maxQuota:
+                        x-kubernetes-int-or-string: true
+                        maxLength: 32
+                        description: The highest quota of each of its keyspaces. A higher one is lowered to it. If omitted, there is no cap.
+                        x-kubernetes-validations:
+                          - rule: >-
+                              isQuantity(string(self)) && !quantity(string(self)).isLessThan(quantity('64Ki'))
+                              && !quantity(string(self)).isGreaterThan(quantity('8Gi'))
+                            message: 'must be a size from 64Ki to 8Gi, such as 512Mi'
                 persistentVolumeClaimRetentionPolicy:
                   type: object
                   default: {whenDeleted: Retain, whenScaled: Delete}

@@ -33,7 +33,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A keyspace of the same name, with a Service and a Secret for etcd clients. Deleting it deletes no data.
+          description: A keyspace, with an address and a Secret for etcd clients. Deleting it deletes no data.
           required: [spec]
           x-kubernetes-validations:
             # The Service is NAME-etcd, and its name may have 63 characters.
@@ -55,11 +55,13 @@ spec:
               properties:
                 cluster:
                   type: string
-                  maxLength: 40
-                  description: The MatrixKVCluster that stores the keyspace. Immutable, unless the reason of Ready is ClusterNotFound or ClusterVersionTooLow.
+                  maxLength: 104
+                  description: >-
+                    The MatrixKVCluster that stores the keyspace: its name, or NAMESPACE/NAME if it is in another namespace and lists this
+                    one in allowedNamespaces. Immutable, unless the reason of Ready is ClusterNotFound or ClusterVersionTooLow.
                   x-kubernetes-validations:
-                    - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
-                      message: 'must be the name of a MatrixKVCluster in the same namespace'
+                    - rule: self.matches('^([a-z0-9][-a-z0-9]{0,62}/)?[a-z]([-a-z0-9]{0,38}[a-z0-9])?$')
+                      message: 'must be the name of a MatrixKVCluster in the same namespace, or NAMESPACE/NAME'
                 quota:
                   x-kubernetes-int-or-string: true
                   maxLength: 32

@@ -16,6 +16,7 @@ import { httpFetch } from './database/http-fetch.ts';
 import { KeyspaceOperator } from './keyspace/keyspace-operator.ts';
 import { connectApiServer } from './kube/api-server.ts';
 import { findCredentials } from './kube/credentials.ts';
+import { KINDS } from './kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from './kube/object-key.ts';
 import { DROPPED_LOG_LINES, LOOP_DELAY, OPERATOR_METRICS } from './metrics.ts';
 import { Watches } from './observe/watches.ts';
@@ -54,7 +55,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
       const key = parseKey(text);
       const { status, requeueAfterMs, node } = await controller.reconcile(key);
       gauges.update(key, status);
-      if (node !== undefined) void keyspaces.checkFullness(key, node);
+      if (node !== undefined) keyspaces.checkCluster(key, node);
       if (requeueAfterMs !== undefined) queue.addAfter(text, requeueAfterMs);
     },
   });
@@ -90,6 +91,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     events,
     database,
     gauges,
+    readCluster: (key) => watches.get(KINDS.cluster, key),
     observeCluster: (key) => controller.observe(key),
   });
   const health = new Health({ clock, observer, caches: watches.caches, lease });

@@ -530,7 +530,8 @@ test("the backups of a keyspace get its certificate, and no administrator's", ()
     assert.doesNotMatch(JSON.stringify(write), /demo-operator/);
   }
   const foreign = { ...TENANT, spec: { cluster: 'other' } };
-  for (const tenant of [undefined, foreign]) {
+  const elsewhere = { ...TENANT, spec: { cluster: 'other/demo' } };
+  for (const tenant of [undefined, foreign, elsewhere]) {
     assert.equal(reasonOf(tenantWorld({}, { tenant }), 'Ready'), 'KeyspaceNotFound');
   }
 });

@@ -5,7 +5,8 @@ import { REPLACEMENT_VERSION } from '../../lib/kernel/cluster/cluster-version.ts
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { controllerOf, referenceTo } from '../cluster/ownership.ts';
-import { clusterNameOf } from '../cluster/spec-fields.ts';
+import { clusterKeyOf, clusterNameOf } from '../cluster/spec-fields.ts';
+import { isCrossNamespace } from '../keyspace/stored-name.ts';
 import type { ConfigMap, Job, KubeObject, ObjectMeta, Pod } from '../kube/objects.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { isWorkloadOf, tenantNameOf } from './names.ts';
@@ -93,6 +94,7 @@ function describeVersion(resource: Resource, cluster: MatrixKVCluster): Finding 
 
 function describeTenant({ resource, tenant }: TransferWorld): Finding | undefined {
   const [name, cluster] = [tenantNameOf(resource), clusterNameOf(resource)];
-  if (name === undefined || (tenant && clusterNameOf(tenant) === cluster)) return undefined;
+  const isFound = tenant && !isCrossNamespace(tenant) && clusterKeyOf(tenant).name === cluster;
+  if (name === undefined || isFound) return undefined;
   return no('KeyspaceNotFound', `MatrixKVCluster ${cluster} has no MatrixKVKeyspace ${name}`);
 }

@@ -1,6 +1,8 @@
 // Reads single fields of a spec. A field that is absent or has another type is undefined.
 
 import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
+import type { ObjectKey } from '../kube/kube-client.ts';
+import { parseKey } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
 export const MINUTE_MS = 60_000;
@@ -23,9 +25,15 @@ export function text(object: JsonObject, name: string): string | undefined {
   return typeof value === 'string' && value !== '' ? value : undefined;
 }
 
-/** The MatrixKVCluster that a keyspace, backup or restore belongs to. */
+/** The MatrixKVCluster that a keyspace, backup or restore belongs to, as its spec names it. */
 export function clusterNameOf({ spec = {} }: KubeObject & { readonly spec?: JsonObject }): string {
   return text(spec, 'cluster') ?? '';
+}
+
+/** Only the CRD of a keyspace accepts `NAMESPACE/NAME`. */
+export function clusterKeyOf(resource: KubeObject): ObjectKey {
+  const { name, namespace = resource.metadata.namespace } = parseKey(clusterNameOf(resource));
+  return { namespace, name };
 }
 
 /** An integer is also a valid quantity, in bytes. */

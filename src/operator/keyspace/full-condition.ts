@@ -10,6 +10,7 @@ import { conditionOf } from '../model/world.ts';
 import { type Finding, no, unknown, yes } from '../status/finding.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
 import type { MatrixKVKeyspace } from './resource.ts';
+import { storedNameOf } from './stored-name.ts';
 
 const REASONS: Readonly<Record<KeyspaceLimit, string>> = {
   quota: 'QuotaFull',
@@ -30,7 +31,7 @@ export function fullConditionOf({ resource, stored }: KeyspaceWorld): Finding {
   if (full === undefined) return NOT_REPORTED;
   const reason = reasonOf(full);
   if (reason === undefined) return no('SpaceAvailable', 'the keyspace has reached no limit');
-  return yes(reason, describeFull({ name: resource.metadata.name, full }));
+  return yes(reason, describeFull({ name: storedNameOf(resource), full }));
 }
 
 /** Whether the resource's condition contradicts the limits that its keyspace has reached. */

@@ -6,19 +6,20 @@ import type { KeyspaceChanges, KeyspaceSettings } from '../../lib/api/keyspace/k
 import { listOf } from '../../lib/kernel/json-shape.ts';
 import { type DatabaseClient, NotFoundError } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
-import type { KubeObject } from '../kube/objects.ts';
 import type { Stored } from './keyspace-world.ts';
-import { isAuthorityUser, userPrefixOf } from './resource.ts';
+import { isAuthorityUser, markerUserOf, userPrefixOf } from './resource.ts';
+import { crossNamespaceKeyOf } from './stored-name.ts';
 
 export interface KeyspaceTarget {
   readonly database: DatabaseClient;
   readonly node: NodeEndpoint;
-  readonly resource: KubeObject;
+  /** Its name in the cluster. */
+  readonly keyspace: string;
 }
 
 export async function readStored(target: KeyspaceTarget): Promise<Stored> {
-  const { database, node, resource } = target;
-  const path = `/v1/keyspaces/${resource.metadata.name}`;
+  const { database, node } = target;
+  const path = `/v1/keyspaces/${target.keyspace}`;
   const [keyspace, users] = await Promise.all([
     database.request(node, { method: 'GET', path }).then(readKeyspaceStatus, ignoreNotFound),
     readUsers(target),
@@ -26,30 +27,33 @@ export async function readStored(target: KeyspaceTarget): Promise<Stored> {
   return { keyspace, users };
 }
 
-export async function readUsers({
+export async function readUsers(target: KeyspaceTarget): Promise<Stored['users']> {
+  const users = await readAllUsers(target);
+  return users.filter(({ name }) => name.startsWith(userPrefixOf(target.keyspace)));
+}
+
+export async function readAllUsers({
   database,
   node,
-  resource,
-}: KeyspaceTarget): Promise<Stored['users']> {
+}: Omit<KeyspaceTarget, 'keyspace'>): Promise<Stored['users']> {
   const shape = { users: listOf(USER) };
   const policy = await database.get(node, { path: '/v1/auth/users', shape });
-  const users = policy.users.map(({ name, roles }) => ({ name, hasRole: roles.includes(name) }));
-  return users.filter(({ name }) => name.startsWith(userPrefixOf(resource)));
+  return policy.users.map(({ name, roles }) => ({ name, hasRole: roles.includes(name) }));
 }
 
 export async function createKeyspace(
-  { database, node, resource }: KeyspaceTarget,
+  { database, node, keyspace }: KeyspaceTarget,
   settings: Partial<KeyspaceSettings>,
 ): Promise<void> {
-  const body = { name: resource.metadata.name, ...settings };
+  const body = { name: keyspace, ...settings };
   await database.request(node, { method: 'POST', path: '/v1/keyspaces', body });
 }
 
 export async function configureKeyspace(
-  { database, node, resource }: KeyspaceTarget,
+  { database, node, keyspace }: KeyspaceTarget,
   settings: KeyspaceChanges,
 ): Promise<void> {
-  const path = `/v1/keyspaces/${resource.metadata.name}/configure`;
+  const path = `/v1/keyspaces/${keyspace}/configure`;
   await database.request(node, { method: 'POST', path, body: { ...settings } });
 }
 
@@ -65,20 +69,34 @@ export async function createUser({ database, node }: KeyspaceTarget, user: strin
 
 /** The user gets a role of its own name, whose only permission is the keyspace. */
 export async function grantUser(
-  { database, node, resource }: KeyspaceTarget,
+  { database, node, keyspace }: KeyspaceTarget,
   user: string,
 ): Promise<void> {
-  const permissions = [{ type: 'keyspace', name: resource.metadata.name }];
+  const permissions = [{ type: 'keyspace', name: keyspace }];
   const [role, holder] = [`/v1/auth/roles/${user}/grant`, `/v1/auth/users/${user}/grant`];
   await database.request(node, { method: 'POST', path: role, body: { permissions } });
   await database.request(node, { method: 'POST', path: holder, body: { roles: [user] } });
 }
 
-/** The user is deleted last, because a later reconcile finds unfinished work by it. */
-export async function revokeUser(target: KeyspaceTarget, user: string): Promise<void> {
-  const { database, node } = target;
-  if (isAuthorityUser(user))
+/** An unavailable keyspace delays only the removal of its authority, which therefore comes last. */
+export async function revokeUsers(target: KeyspaceTarget, users: readonly string[]): Promise<void> {
+  if (users.length > 0 && crossNamespaceKeyOf(target.keyspace) !== undefined)
+    await createUser(target, markerUserOf(target.keyspace));
+  for (const user of users.filter((one) => !isAuthorityUser(one))) await deleteUser(target, user);
+  for (const user of users.filter(isAuthorityUser)) {
     await configureKeyspace(target, { clientAuthorities: '' }).catch(ignoreNotFound);
+    await deleteUser(target, user);
+  }
+}
+
+/** Afterwards only the cluster's users reach the keyspace, and no password of a tenant does. */
+export async function closeKeyspace(target: KeyspaceTarget): Promise<void> {
+  const settings = { clientAuthorities: '', authEnabled: false };
+  await configureKeyspace(target, settings).catch(ignoreNotFound);
+}
+
+/** The user is deleted last, because a later reconcile finds unfinished work by it. */
+export async function deleteUser({ database, node }: KeyspaceTarget, user: string): Promise<void> {
   for (const path of [`/v1/auth/roles/${user}`, `/v1/auth/users/${user}`]) {
     await database.request(node, { method: 'DELETE', path }).catch(ignoreNotFound);
   }

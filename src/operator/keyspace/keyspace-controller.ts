@@ -1,11 +1,14 @@
 // Reconciles one MatrixKVKeyspace: observes it, executes the plan, and writes the status.
 
+import { isKeyspaceName, KEYSPACE_NAME_LENGTH_MAX } from '../../lib/api/keyspace/keyspace-name.ts';
 import { AssertionError, must, unreachable } from '../../lib/kernel/assert.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { authoritiesIn } from '../../lib/tls/chain.ts';
 import { createAuthority } from '../../lib/tls/issue.ts';
-import { clusterNameOf, HOUR_MS, MINUTE_MS } from '../cluster/spec-fields.ts';
+import { findAllowed } from '../cluster/allowed-namespaces.ts';
+import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
+import { clusterKeyOf, clusterNameOf, HOUR_MS, MINUTE_MS } from '../cluster/spec-fields.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
 import { signCertificate, validity } from '../execute/certificates.ts';
@@ -22,6 +25,7 @@ import { type Finding, no, yes } from '../status/finding.ts';
 import { isStopped } from '../status/restore-status.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
 import { fullConditionOf, NOT_REPORTED } from './full-condition.ts';
+import { deleteIssuerObjects, inClusterNamespace, isCertificateOf } from './issuer-objects.ts';
 import {
   configureKeyspace,
   createKeyspace,
@@ -29,23 +33,28 @@ import {
   grantUser,
   type KeyspaceTarget,
   readUsers,
-  revokeUser,
+  revokeUsers,
   trustAuthority,
 } from './keyspace-client.ts';
 import { authoritySecretOf, withKeyPair } from './keyspace-objects.ts';
 import type { KeyspaceAction } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
-import { describeForeign, describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
+import {
+  describeCappedQuota,
+  describeForeign,
+  describeOversizedKey,
+  planKeyspace,
+} from './plan-keyspace.ts';
 import {
   authorityUserOf,
   FINALIZER,
-  isAuthorityUser,
   isObjectOf,
   type MatrixKVKeyspace,
   newUserOf,
   objectName,
   STORED_IN,
 } from './resource.ts';
+import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 
 export interface KeyspaceControllerOptions {
   readonly clock: Clock;
@@ -53,6 +62,8 @@ export interface KeyspaceControllerOptions {
   readonly database: DatabaseClient;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly gauges: Pick<StatusGauges, 'replace'>;
+  /** From the cache. It sends no request, and reports nothing about the cluster. */
+  readonly readCluster: (key: ObjectKey) => Promise<MatrixKVCluster | undefined>;
   /** Returns undefined if the cluster does not exist or is being deleted. */
   readonly observeCluster: (key: ObjectKey) => Promise<World | undefined>;
 }
@@ -85,7 +96,7 @@ export async function reconcileKeyspace(
   let cluster: World | undefined;
   let ready: Finding | undefined;
   try {
-    cluster = await options.observeCluster({ ...key, name: clusterNameOf(resource) });
+    cluster = await findCluster(context);
     ready = await (isDeleted ? finalize(cluster, context) : provide(cluster, context));
   } catch (error) {
     if (error instanceof AssertionError) throw error;
@@ -98,6 +109,28 @@ export async function reconcileKeyspace(
   if (ready.status !== 'True') return REQUEUE_BUSY_MS;
   // A short-lived certificate must be renewed before its last sixth begins.
   return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
+}
+
+/** To a namespace that it does not allow, a cluster does not exist, whatever its state. */
+async function findCluster(context: Context): Promise<World | undefined> {
+  const { resource } = context;
+  const key = clusterKeyOf(resource);
+  if (!isKeyspaceName(storedNameOf(resource))) return undefined;
+  if (isCrossNamespace(resource)) {
+    const cluster = await context.readCluster(key);
+    if (!cluster || !findAllowed(cluster, resource.metadata.namespace)) return undefined;
+  }
+  return await context.observeCluster(key);
+}
+
+function describeNotFound(resource: MatrixKVKeyspace): Finding {
+  const name = storedNameOf(resource);
+  if (!isKeyspaceName(name)) {
+    const message = `the keyspace ${name} would have more than ${KEYSPACE_NAME_LENGTH_MAX} characters: use a shorter name`;
+    return no('NameTooLong', message);
+  }
+  const other = isCrossNamespace(resource) ? ', or does not allow this namespace' : '';
+  return no('ClusterNotFound', `MatrixKVCluster ${clusterNameOf(resource)} does not exist${other}`);
 }
 
 /** Without a finding, the resource is gone and its series is removed. */
@@ -121,9 +154,7 @@ function exportReady(
 
 async function provide(cluster: World | undefined, context: Context): Promise<Finding> {
   const { resource } = context;
-  if (cluster === undefined) {
-    return no('ClusterNotFound', `MatrixKVCluster ${clusterNameOf(resource)} does not exist`);
-  }
+  if (cluster === undefined) return describeNotFound(resource);
   const world = await observeKeyspace({ resource, cluster }, context);
   context.full = fullConditionOf(world);
   const { actions, problem } = planKeyspace(world);
@@ -139,9 +170,12 @@ async function provide(cluster: World | undefined, context: Context): Promise<Fi
       message,
     });
   }
-  const oversized = describeOversizedKey(world);
+  const caveats = [describeCappedQuota(world), describeOversizedKey(world)].filter(Boolean);
   const message = `clients can connect with Secret ${objectName(resource)}`;
-  return problem ?? yes('Available', oversized ? `${message}, but ${oversized}` : message);
+  return (
+    problem ??
+    yes('Available', caveats.length > 0 ? `${message}, but ${caveats.join(', and ')}` : message)
+  );
 }
 
 /** Returns why the resource must stay. Garbage collection removes its objects afterwards. */
@@ -157,10 +191,12 @@ async function finalize(
     // An interrupted grant leaves a role without a user.
     const own = newUserOf(context.resource);
     const users = new Set([own, ...(await readUsers(target)).map(({ name }) => name)]);
-    // An unavailable keyspace delays only the removal of its authority.
-    const order = (user: string): number => Number(isAuthorityUser(user));
-    for (const user of [...users].sort((a, b) => order(a) - order(b)))
-      await revokeUser(target, user);
+    await revokeUsers(target, [...users]);
+    if (isCrossNamespace(context.resource))
+      await deleteIssuerObjects(context.kube, {
+        cluster: cluster.cluster,
+        keyspace: target.keyspace,
+      });
   }
   const finalizers = context.resource.metadata.finalizers?.filter((name) => name !== FINALIZER);
   await patchMetadata(context, { finalizers });
@@ -173,13 +209,13 @@ async function execute(
 ): Promise<void> {
   switch (action.type) {
     case 'write':
-      return write(action.object, context);
+      return write(action.object, { ...context, cluster });
     case 'delete':
       return deleteObject(context.kube, action.object);
     case 'issue': {
       const request = { ...action, isClientOnly: true };
       const { pair } = await signCertificate(request, { ...context, cluster: cluster.cluster });
-      return write(withKeyPair(action.object, pair), context);
+      return write(withKeyPair(action.object, pair), { ...context, cluster });
     }
     case 'create-authority':
       return createClientAuthority(cluster, context);
@@ -205,7 +241,7 @@ async function execute(
     case 'grant':
       return grantUser(targetOf(cluster, context), action.user);
     case 'revoke':
-      return revokeUser(targetOf(cluster, context), action.user);
+      return revokeUsers(targetOf(cluster, context), [action.user]);
     default:
       return unreachable(action);
   }
@@ -215,24 +251,32 @@ async function execute(
 async function createClientAuthority(cluster: World, context: Context): Promise<void> {
   const { resource, clock } = context;
   // The common name selects the keyspace. Kamaji 1.0 signs only with RSA.
-  const request = { commonName: objectName(resource), isRsa: true };
+  const request = { commonName: objectName(inClusterNamespace(resource)), isRsa: true };
   const dates = validity(clock, CLIENT_AUTHORITY_LIFETIME_MS);
   const { cert, key } = await createAuthority({ ...request, ...dates });
   const authority = must(authoritiesIn(cert)[0], 'The certificate is that of an authority');
   const target = targetOf(cluster, context);
   await createUser(target, authorityUserOf(resource, authority));
   await trustAuthority(target, authority.pem);
-  await write(authoritySecretOf({ resource, cluster }, { cert: authority.pem, key }), context);
+  const secret = authoritySecretOf({ resource, cluster }, { cert: authority.pem, key });
+  await write(secret, { ...context, cluster });
 }
 
 function targetOf(cluster: World, { database, resource }: Context): KeyspaceTarget {
   const { source } = must(trustedDatabaseOf(cluster), 'A node of the cluster has responded');
-  return { database, resource, node: source };
+  return { database, node: source, keyspace: storedNameOf(resource) };
 }
 
-async function write(object: KubeObject, { kube, resource }: Context): Promise<void> {
-  const conflictOf = (live: KubeObject): string =>
-    isObjectOf(live, resource) ? '' : describeForeign(live);
+async function write(
+  object: KubeObject,
+  context: Context & { readonly cluster: World },
+): Promise<void> {
+  const { kube, resource } = context;
+  const isOwn = (live: KubeObject): boolean =>
+    object.kind === KINDS.certificate.kind
+      ? isCertificateOf(live, context)
+      : isObjectOf(live, resource);
+  const conflictOf = (live: KubeObject): string => (isOwn(live) ? '' : describeForeign(live));
   await writeObject(object, { kube, conflictOf });
 }
 

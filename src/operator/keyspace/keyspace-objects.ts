@@ -3,17 +3,27 @@
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { clientUri } from '../../lib/tls/identity.ts';
 import type { KeyPair } from '../../lib/tls/pem.ts';
-import { LABELS, MANAGER, selectorOf } from '../cluster/names.ts';
+import { CLIENT_PORT, LABELS, MANAGER, selectorOf } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
+import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import { type CertificateProfile, TLS_KEYS } from '../cluster/tls-names.ts';
 import type { TlsSpec } from '../cluster/tls-spec.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { KubeObject, Secret } from '../kube/objects.ts';
 import { clusterIdOf } from '../model/world.ts';
 import { certificateSpec } from '../objects/tls-objects.ts';
+import { certificateOwnerOf, inClusterNamespace } from './issuer-objects.ts';
 import { type UserInput, userOf } from './keyspace-user.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
-import { authoritySecretName, hostOf, issuedName, labelsOf, objectName } from './resource.ts';
+import {
+  authoritySecretName,
+  hostOf,
+  issuedName,
+  labelsOf,
+  type Named,
+  objectName,
+} from './resource.ts';
+import { isCrossNamespace } from './stored-name.ts';
 
 type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
 
@@ -36,7 +46,7 @@ export function serviceOf({ resource, cluster }: Input): KubeObject {
 
 /** Without authorities, the endpoint is in plain text. The type is Opaque, because it is fixed. */
 export function secretOf(resource: KubeObject, ca?: string): Secret {
-  const endpoints = `${ca === undefined ? 'http' : 'https'}://${hostOf(resource)}:${ETCD_PORT}`;
+  const endpoints = `${ca === undefined ? 'http' : 'https'}://${addressOf(resource)}`;
   const data = { endpoints: encode(endpoints), ...(ca && { [TLS_KEYS.ca]: encode(ca) }) };
   return owned(resource, { kind: KINDS.secret, body: { data } });
 }
@@ -55,30 +65,43 @@ export function authoritySecretOf({ resource, cluster }: Input, { cert, key }: K
 }
 
 export function certificateOf(input: UserInput, tls: TlsSpec): KubeObject {
-  const { resource } = input;
-  const secret = { name: issuedName(resource), labels: labelsOf(resource) };
+  const named = inClusterNamespace(input.resource);
+  const secret = { name: issuedName(named), labels: labelsOf(named) };
   const spec = certificateSpec({ tls, secret, profile: clientProfileOf(input, tls) });
-  return owned(resource, { kind: KINDS.certificate, body: { spec } });
+  return owned(certificateOwnerOf(input), { kind: KINDS.certificate, named, body: { spec } });
 }
 
 /** It names a user and no host, so it cannot pass as a node, an administrator or a server. */
 export function clientProfileOf(input: UserInput, tls: TlsSpec): CertificateProfile {
   const { resource, cluster } = input;
   const uri = clientUri(clusterIdOf(cluster), { type: 'user', name: userOf(input) });
-  return { commonName: objectName(resource), uri, hosts: [], durationMs: tls.durationMs };
+  const commonName = objectName(inClusterNamespace(resource));
+  return { commonName, uri, hosts: [], durationMs: tls.durationMs };
+}
+
+/** A Service selects no pods in another namespace. There, the certificate selects the keyspace. */
+function addressOf(resource: KubeObject): string {
+  if (!isCrossNamespace(resource)) return `${hostOf(resource)}:${ETCD_PORT}`;
+  const { name, namespace } = clusterKeyOf(resource);
+  return `${name}.${namespace}.svc:${CLIENT_PORT}`;
 }
 
 function owned(
-  resource: KubeObject,
-  parts: { readonly kind: Kind; readonly name?: string; readonly body: JsonObject },
+  owner: KubeObject,
+  parts: {
+    readonly kind: Kind;
+    readonly named?: Named;
+    readonly name?: string;
+    readonly body: JsonObject;
+  },
 ): KubeObject {
-  const { name = objectName(resource), body } = parts;
+  const { named = owner, name = objectName(named), body } = parts;
   const { apiVersion, kind } = parts.kind;
   const metadata = {
     name,
-    namespace: resource.metadata.namespace ?? 'default',
-    labels: { ...labelsOf(resource), [LABELS.managedBy]: MANAGER },
-    ownerReferences: [{ ...referenceTo(resource), controller: true }],
+    namespace: named.metadata.namespace ?? 'default',
+    labels: { ...labelsOf(named), [LABELS.managedBy]: MANAGER },
+    ownerReferences: [{ ...referenceTo(owner), controller: true }],
   };
   return { apiVersion, kind, metadata, ...body };
 }

@@ -14,7 +14,9 @@ import { WorkQueue } from '../runtime/work-queue.ts';
 import { type ClusterChange, concernsKeyspaces } from './cluster-changes.ts';
 import { isOutdated } from './full-condition.ts';
 import { type KeyspaceControllerOptions, reconcileKeyspace } from './keyspace-controller.ts';
+import { NamespaceRevoker } from './namespace-revoker.ts';
 import { ALL_KEYSPACES } from './resource.ts';
+import { storedNameOf } from './stored-name.ts';
 
 export type KeyspaceOperatorOptions = Omit<KeyspaceControllerOptions, 'kube'> &
   OptionalWatchesOptions;
@@ -24,16 +26,27 @@ const STATS = { path: '/v1/stats', shape: { keyspaces: listOf(KEYSPACE_USAGE) } 
 export class KeyspaceOperator {
   readonly #database: DatabaseClient;
   readonly #queue: WorkQueue;
+  readonly #revoker: NamespaceRevoker;
   readonly #watches: OptionalWatches;
 
   constructor(options: KeyspaceOperatorOptions) {
     this.#database = options.database;
+    const { api: kube, namespaces } = options;
+    const isWatched = ({ namespace = '' }: ObjectKey): boolean =>
+      namespaces.length === 0 || namespaces.includes(namespace);
+    const readCluster: typeof options.readCluster = async (key) =>
+      isWatched(key) ? await options.readCluster(key) : undefined;
+    const common = { ...options, kube, readCluster };
+    this.#revoker = new NamespaceRevoker({
+      ...common,
+      untilReconciled: (key) => this.#queue.untilRunEnds(formatKey(key)),
+    });
     this.#queue = new WorkQueue({
       ...options,
       // The metrics of the queue describe clusters.
       observer: { log: options.observer.log, metrics: NOOP_OBSERVER.metrics },
       work: async (key) => {
-        const delayMs = await reconcileKeyspace(parseKey(key), { ...options, kube: options.api });
+        const delayMs = await reconcileKeyspace(parseKey(key), common);
         if (delayMs !== undefined) this.#queue.addAfter(key, delayMs);
       },
     });
@@ -56,11 +69,21 @@ export class KeyspaceOperator {
     for (const key of this.#watches.keysOf(KINDS.keyspace, keyOf(change.cluster))) this.#add(key);
   }
 
+  /** For a node that has just responded to the reconcile of its cluster. */
+  checkCluster(cluster: ObjectKey, node: NodeEndpoint): void {
+    this.#revoker.check(cluster, node);
+    void this.#checkFullness(cluster, node);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#queue.close(), this.#revoker.close(), this.#watches.close()]);
+  }
+
   /**
    * Reconciles the keyspaces that have become full, or no longer are. One request covers all of a
    * cluster, and wakes none. Never rejects.
    */
-  async checkFullness(cluster: ObjectKey, node: NodeEndpoint): Promise<void> {
+  async #checkFullness(cluster: ObjectKey, node: NodeEndpoint): Promise<void> {
     const resources = this.#watches.resourcesOf(KINDS.keyspace, cluster);
     if (resources.length === 0) return;
     // The cluster's next reconcile tries again, and reports a node that does not respond.
@@ -68,12 +91,8 @@ export class KeyspaceOperator {
     if (stats === undefined) return;
     const limits = new Map(stats.keyspaces.map(({ name, full }) => [name, full]));
     for (const resource of resources)
-      if (isOutdated(resource, limits.get(resource.metadata.name) ?? []))
+      if (isOutdated(resource, limits.get(storedNameOf(resource)) ?? []))
         this.#add(keyOf(resource));
-  }
-
-  async close(): Promise<void> {
-    await Promise.all([this.#queue.close(), this.#watches.close()]);
   }
 
   #add(key: ObjectKey): void {

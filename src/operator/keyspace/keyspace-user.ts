@@ -6,6 +6,7 @@ import { clusterIdOf } from '../model/world.ts';
 import { keyPairIn } from '../observe/certificates.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
 import { newUserOf, userPrefixOf } from './resource.ts';
+import { storedNameOf } from './stored-name.ts';
 
 export type UserInput = Pick<KeyspaceWorld, 'resource' | 'cluster'> &
   Partial<Pick<KeyspaceWorld, 'secret' | 'stored'>>;
@@ -18,7 +19,8 @@ export function userOf(input: UserInput): string {
   const { resource, stored } = input;
   const user = publishedUserOf(input);
   const isRevoked = stored && 'users' in stored && !stored.users.some(({ name }) => name === user);
-  return user.startsWith(userPrefixOf(resource)) && !isRevoked ? user : newUserOf(resource);
+  const isOwn = user.startsWith(userPrefixOf(storedNameOf(resource)));
+  return isOwn && !isRevoked ? user : newUserOf(resource);
 }
 
 function publishedUserOf({ cluster, secret }: UserInput): string {

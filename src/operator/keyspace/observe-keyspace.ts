@@ -1,7 +1,10 @@
 // Gathers the `KeyspaceWorld`. It reads objects from the API server by name, because the operator
 // may not list Secrets.
 
-import { KEYSPACE_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import {
+  KEYSPACE_AUTH_VERSION,
+  KEYSPACE_VERSION,
+} from '../../lib/kernel/cluster/cluster-version.ts';
 import { certificatesIn } from '../../lib/tls/pem.ts';
 import { KEYSPACE_SERVICES_MAX, secretName } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
@@ -11,10 +14,12 @@ import { isReady, podsOf, trustedDatabaseOf, type World } from '../model/world.t
 import { keyPairIn } from '../observe/certificates.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { describeRestore } from '../status/restore-status.ts';
+import { inClusterNamespace } from './issuer-objects.ts';
 import { readStored } from './keyspace-client.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
 import { clientTlsOf, publishedLeafOf } from './plan-secret.ts';
-import { authoritySecretName, hostOf, issuedName, objectName } from './resource.ts';
+import { authoritySecretName, hostOf, issuedName, type Named, objectName } from './resource.ts';
+import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 
 type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
 
@@ -25,21 +30,26 @@ interface Clients {
 
 export async function observeKeyspace(input: Input, clients: Clients): Promise<KeyspaceWorld> {
   const { resource, cluster } = input;
-  const { namespace } = resource.metadata;
-  const read = (kind: Kind, name = objectName(resource)): Promise<KubeObject | undefined> =>
-    clients.kube.get(kind, { namespace, name });
+  const read = (
+    kind: Kind,
+    nameOf = objectName,
+    of: Named = resource,
+  ): Promise<KubeObject | undefined> =>
+    clients.kube.get(kind, { namespace: of.metadata.namespace, name: nameOf(of) });
+  const hasService = !isCrossNamespace(resource);
+  const named = inClusterNamespace(resource);
   const tls = clientTlsOf(cluster);
   const [service, secret, authoritySecret, certificate, issued, stored] = await Promise.all([
-    read(KINDS.service),
+    hasService ? read(KINDS.service) : undefined,
     read(KINDS.secret),
-    read(KINDS.secret, authoritySecretName(resource)),
-    cluster.tls?.hasCertManager ? read(KINDS.certificate) : undefined,
-    tls?.spec.issuerRef && read(KINDS.secret, issuedName(resource)),
+    read(KINDS.secret, authoritySecretName),
+    cluster.tls?.hasCertManager ? read(KINDS.certificate, objectName, named) : undefined,
+    tls?.spec.issuerRef && read(KINDS.secret, issuedName, named),
     observeStored(input, clients),
   ]);
   // Later node certificates keep the name, so the check ends once the Secret is published.
   const isNew = tls !== undefined && publishedLeafOf({ ...input, secret, stored }) === undefined;
-  const lacksHost = isNew ? await findWithoutHost(input, clients) : '';
+  const lacksHost = isNew && hasService ? await findWithoutHost(input, clients) : '';
   return { ...input, service, secret, authoritySecret, certificate, issued, stored, lacksHost };
 }
 
@@ -56,16 +66,17 @@ async function observeStored(
 ): Promise<KeyspaceWorld['stored']> {
   const view = trustedDatabaseOf(cluster);
   if (view === undefined) return describeUnavailable(cluster);
-  if ((view.clusterVersion ?? 0) < KEYSPACE_VERSION) {
-    const message = `keyspaces need cluster version ${KEYSPACE_VERSION}: raise spec.version of the cluster, and wait until all nodes run it`;
+  // Earlier nodes do not select a keyspace by its certificate.
+  const version = isCrossNamespace(resource) ? KEYSPACE_AUTH_VERSION : KEYSPACE_VERSION;
+  if ((view.clusterVersion ?? 0) < version) {
+    const message = `the keyspace needs cluster version ${version}: raise spec.version of the cluster, and wait until all nodes run it`;
     return no('ClusterVersionTooLow', message);
   }
   // The backup may bring the keyspace.
   const restore = describeRestore(cluster);
   if (restore !== undefined) return no('ClusterNotAvailable', restore.message);
-  return await readStored({ database, node: view.source, resource }).catch((error: unknown) =>
-    no('Retrying', describeFailure(error)),
-  );
+  const target = { database, node: view.source, keyspace: storedNameOf(resource) };
+  return await readStored(target).catch((error: unknown) => no('Retrying', describeFailure(error)));
 }
 
 async function findWithoutHost(

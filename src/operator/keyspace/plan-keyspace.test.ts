@@ -25,7 +25,7 @@ import {
   withKeyPair,
 } from './keyspace-objects.ts';
 import type { KeyspaceWorld, Stored } from './keyspace-world.ts';
-import { describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
+import { describeCappedQuota, describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
 import {
   authorityUserOf,
   FINALIZER,
@@ -309,6 +309,34 @@ test('the operator removes only the authority and the Secret that it has created
   assert.deepEqual(stepsOf({ ...world, authoritySecret }), ['NameConflict']);
 });
 
+test('a resource in another namespace gets no Service, and needs a cluster that requires TLS', () => {
+  const world = fromTeam(withTls());
+  const steps = ['add-finalizer', 'grant', 'create', 'mark-stored', 'issue Secret'];
+  assert.deepEqual(stepsOf(world), steps);
+  assert.equal(secretIn(world).metadata.namespace, 'team');
+  assert.equal(textIn(secretIn(world), 'endpoints'), 'https://demo.kv.svc:8080');
+  const prefer = withTls({ modes: ['Prefer', 'Require'] });
+  assert.deepEqual(stepsOf(fromTeam(prefer)), ['ClusterNotAvailable']);
+});
+
+test("the cluster's cap lowers a requested, a default and an existing quota", () => {
+  const world = fromTeam(withTls());
+  const settingsWith = (quota: string | undefined, quotaBytes?: number): unknown => {
+    const resource = { ...world.resource, spec: { ...world.resource.spec, quota } };
+    const stored = { keyspace: quotaBytes ? { ...OPEN, quotaBytes } : undefined, users: [] };
+    const { actions } = planKeyspace({ ...world, resource, stored });
+    assert.equal(describeCappedQuota({ ...world, resource }) !== undefined, quota === '4Gi');
+    return actions.find((action) => 'settings' in action)?.settings;
+  };
+  const capped = { quotaBytes: 2 ** 30 };
+  assert.deepEqual(settingsWith('4Gi'), capped);
+  assert.deepEqual(settingsWith(undefined), capped);
+  assert.deepEqual(settingsWith(undefined, 2 ** 31), capped);
+  assert.deepEqual(settingsWith('1Mi'), { quotaBytes: 2 ** 20 });
+  assert.equal(settingsWith('4Gi', 2 ** 30), undefined);
+  assert.equal(settingsWith(undefined, 2 ** 20), undefined);
+});
+
 test('only the node certificate of an annotated cluster has the names of keyspaces', () => {
   const hostsOf = (cluster: KubeObject): readonly string[] =>
     profileOf({ cluster, clusterId: 'id', tls: readTlsSpec({}), keyspaceServices: [] }, 'node')
@@ -340,6 +368,14 @@ function fresh(cluster: World): KeyspaceWorld {
   const objects = { ...secrets, service: undefined, certificate: undefined };
   const stored = { keyspace: undefined, users: [] };
   return { resource: RESOURCE, cluster, ...objects, issued: undefined, stored, lacksHost: '' };
+}
+
+/** A new resource in the namespace `team`, which the cluster allows with a cap of 1 GiB. */
+function fromTeam(world: World): KeyspaceWorld {
+  const spec = { ...world.cluster.spec, allowedNamespaces: [{ name: 'team', maxQuota: '1Gi' }] };
+  const metadata = { ...RESOURCE.metadata, namespace: 'team' };
+  const resource = { ...RESOURCE, metadata, spec: { cluster: 'kv/demo' } };
+  return { ...fresh({ ...world, cluster: { ...world.cluster, spec } }), resource };
 }
 
 /** Everything exists, and the old authority has signed the certificate. */

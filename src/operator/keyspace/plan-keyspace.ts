@@ -1,12 +1,20 @@
 // Plans the keyspace, the user and the objects of a MatrixKVKeyspace. Pure.
 
+import {
+  DEFAULT_KEYSPACE_SETTINGS,
+  type KeyspaceSettings,
+} from '../../lib/api/keyspace/keyspace-service.ts';
 import { recommendedMiB, requestLimitsOf } from '../../lib/api/keyspace/request-limits.ts';
+import { formatSize } from '../../lib/kernel/quantity.ts';
+import { findAllowed } from '../cluster/allowed-namespaces.ts';
 import { hasLabels } from '../cluster/ownership.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { requiresTls } from '../model/tls-mode.ts';
 import { covers, isCovered } from '../objects/is-covered.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { describeRestored } from '../status/restore-status.ts';
+import { inClusterNamespace, isCertificateOf } from './issuer-objects.ts';
 import { serviceOf } from './keyspace-objects.ts';
 import { userOf } from './keyspace-user.ts';
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld, Stored } from './keyspace-world.ts';
@@ -22,6 +30,7 @@ import {
   STORED_IN,
   settingsOf,
 } from './resource.ts';
+import { isCrossNamespace } from './stored-name.ts';
 
 export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const { stored } = world;
@@ -48,6 +57,12 @@ export function describeOversizedKey({ stored }: KeyspaceWorld): string | undefi
   return `a key is too large to be updated: raise spec.maxRequestBytes to ${recommendedMiB(bytes)}Mi`;
 }
 
+export function describeCappedQuota(world: KeyspaceWorld): string | undefined {
+  const cap = quotaCapOf(world);
+  const { quotaBytes = 0 } = settingsOf(world.resource);
+  return quotaBytes > cap ? `the cluster limits the quota to ${formatSize(cap)}` : undefined;
+}
+
 export function describeForeign({ kind, metadata }: KubeObject): string {
   return `${kind} ${metadata.name} already exists and does not belong to this resource: delete it, or use another name for the keyspace`;
 }
@@ -55,18 +70,22 @@ export function describeForeign({ kind, metadata }: KubeObject): string {
 function blockerOf(world: KeyspaceWorld): Finding | undefined {
   const { resource, cluster, service, secret, certificate, issued } = world;
   if (cluster.spec.isPaused) return no('ClusterPaused', 'the cluster has spec.paused');
+  if (isCrossNamespace(resource) && !requiresTls(cluster))
+    return no('ClusterNotAvailable', 'the cluster does not require TLS yet');
   const hasIssuer = clientTlsOf(cluster)?.spec.issuerRef !== undefined;
   const authority = hasClientAuthority(resource) ? world.authoritySecret : undefined;
-  const needed = [service, secret, authority, hasIssuer ? certificate : undefined];
+  const labels = labelsOf(inClusterNamespace(resource));
   const foreign =
-    needed.find((object) => object !== undefined && !isObjectOf(object, resource)) ??
+    [service, secret, authority].find((object) => object && !isObjectOf(object, resource)) ??
+    (hasIssuer && certificate && !isCertificateOf(certificate, world) ? certificate : undefined) ??
     // cert-manager copies the labels, and may make the Certificate the owner.
-    (issued !== undefined && !hasLabels(issued, labelsOf(resource)) ? issued : undefined);
+    (issued !== undefined && !hasLabels(issued, labels) ? issued : undefined);
   return foreign && no('NameConflict', describeForeign(foreign));
 }
 
 function planService(world: KeyspaceWorld): readonly KeyspaceAction[] {
-  const { cluster, service } = world;
+  const { resource, cluster, service } = world;
+  if (isCrossNamespace(resource)) return [];
   const object = serviceOf(world);
   const actions: KeyspaceAction[] = [];
   if (service === undefined || !isCovered(object, service)) actions.push({ type: 'write', object });
@@ -88,7 +107,7 @@ function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): Keyspace
     const isGranted = users.some(({ name, hasRole }) => name === user && hasRole);
     if (!isGranted) actions.push({ type: 'grant', user });
   }
-  const settings = settingsOf(resource);
+  const settings = cappedSettingsOf(world, keyspace);
   if (keyspace === undefined) {
     const problem = describeLoss(world);
     if (problem === undefined) actions.push({ type: 'create', settings }, { type: 'mark-stored' });
@@ -103,6 +122,22 @@ function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): Keyspace
   if (!covers({ ...keyspace, ...requestLimitsOf(keyspace) }, settings))
     actions.push({ type: 'configure', settings });
   return { actions };
+}
+
+/** A cap lowers the quota instead of stopping the resource, so it applies to existing ones too. */
+function cappedSettingsOf(
+  world: KeyspaceWorld,
+  keyspace: Stored['keyspace'],
+): Partial<KeyspaceSettings> {
+  const settings = settingsOf(world.resource);
+  const quotaBytes = settings.quotaBytes ?? (keyspace ?? DEFAULT_KEYSPACE_SETTINGS).quotaBytes;
+  const cap = quotaCapOf(world);
+  return quotaBytes > cap ? { ...settings, quotaBytes: cap } : settings;
+}
+
+function quotaCapOf({ resource, cluster }: KeyspaceWorld): number {
+  if (!isCrossNamespace(resource)) return Infinity;
+  return findAllowed(cluster.cluster, resource.metadata.namespace)?.quotaBytesMax ?? Infinity;
 }
 
 /** A running client would take an empty keyspace for the deletion of all its keys. */

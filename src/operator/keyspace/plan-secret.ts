@@ -18,6 +18,7 @@ import { isCovered } from '../objects/is-covered.ts';
 import { keyPairIn, leafIn } from '../observe/certificates.ts';
 import { ownAuthoritiesOf } from '../policies/renew-certificates.ts';
 import { no } from '../status/finding.ts';
+import { inClusterNamespace, isCertificateOf } from './issuer-objects.ts';
 import {
   certificateOf,
   clientProfileOf,
@@ -26,7 +27,7 @@ import {
   withKeyPair,
 } from './keyspace-objects.ts';
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld } from './keyspace-world.ts';
-import { isObjectOf, issuedName, objectName } from './resource.ts';
+import { issuedName, objectName } from './resource.ts';
 
 /** Undefined if clients should use plain text, which they do while the mode passes through Off. */
 export function clientTlsOf(cluster: World): TlsState | undefined {
@@ -75,10 +76,10 @@ export function planSecret(world: KeyspaceWorld): KeyspacePlan {
 
 /** The requests to cert-manager. */
 export function planIssuer(world: KeyspaceWorld): readonly KeyspaceAction[] {
-  const { resource, cluster, certificate, issued } = world;
+  const { cluster, certificate, issued } = world;
   const tls = clientTlsOf(cluster);
   if (tls?.spec.issuerRef === undefined || !tls.hasCertManager) {
-    const isObsolete = certificate !== undefined && isObjectOf(certificate, resource);
+    const isObsolete = certificate !== undefined && isCertificateOf(certificate, world);
     return isObsolete ? [{ type: 'delete', object: certificate }] : [];
   }
   const object = certificateOf(world, tls.spec);
@@ -109,10 +110,11 @@ function describeMissing(
   if (authority === undefined || tls.spec.issuerRef === undefined || !tls.hasCertManager) {
     return "the cluster's authority cannot sign yet: see its condition TLSReady";
   }
-  const subject = `Secret ${issuedName(resource)}`;
+  const named = inClusterNamespace(resource);
+  const subject = `Secret ${issuedName(named)}`;
   if (typeof issued !== 'string' && issued.authority.fingerprint !== authority.fingerprint) {
     return `${subject} has another authority than the nodes: renew the cluster's Certificates, and wait for trustOverlap`;
   }
-  const target = `-n ${resource.metadata.namespace ?? 'default'} ${objectName(resource)}`;
+  const target = `-n ${named.metadata.namespace} ${objectName(named)}`;
   return `${subject} ${typeof issued === 'string' ? issued : 'was not renewed'}: see kubectl describe certificate ${target}`;
 }

@@ -1,5 +1,4 @@
-// The MatrixKVKeyspace types, and the names that are derived from the resource. The keyspace has
-// the name of the resource, so no two resources can claim the same one.
+// The MatrixKVKeyspace types, and the names that are derived from the resource.
 
 import type { KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
@@ -11,6 +10,7 @@ import { quantityOf } from '../cluster/quantity.ts';
 import { count, duration, quantity } from '../cluster/spec-fields.ts';
 import { KEYSPACE_APPLICATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { storedNameOf } from './stored-name.ts';
 
 export interface MatrixKVKeyspace extends KubeObject {
   readonly spec?: JsonObject;
@@ -19,6 +19,8 @@ export interface MatrixKVKeyspace extends KubeObject {
     readonly conditions?: readonly ClusterCondition[];
   };
 }
+
+export type Named = Pick<KubeObject, 'metadata'>;
 
 /** Holds a deleted resource until its users are deleted. */
 export const FINALIZER = 'matrixkv.io/revoke-access';
@@ -47,7 +49,7 @@ export function hasClientAuthority({ spec = {} }: MatrixKVKeyspace): boolean {
   return spec['clientAuthority'] === true;
 }
 
-export function labelsOf({ metadata }: KubeObject): Readonly<Record<string, string>> {
+export function labelsOf({ metadata }: Named): Readonly<Record<string, string>> {
   return { [LABELS.name]: KEYSPACE_APPLICATION, [LABELS.instance]: metadata.name };
 }
 
@@ -56,16 +58,16 @@ export function isObjectOf(object: KubeObject, resource: KubeObject): boolean {
 }
 
 /** The Service, the Secret and the Certificate. Nodes select the keyspace by this name. */
-export function objectName({ metadata }: Pick<KubeObject, 'metadata'>): string {
+export function objectName({ metadata }: Named): string {
   return `${metadata.name}-etcd`;
 }
 
 /** cert-manager writes this Secret. */
-export function issuedName(resource: KubeObject): string {
+export function issuedName(resource: Named): string {
   return `${objectName(resource)}-issued`;
 }
 
-export function authoritySecretName(resource: KubeObject): string {
+export function authoritySecretName(resource: Named): string {
   return `${objectName(resource)}-ca`;
 }
 
@@ -75,19 +77,30 @@ export function hostOf(resource: KubeObject): string {
 
 /** The uid keeps old certificates from working for a new resource. */
 export function newUserOf(resource: KubeObject): string {
-  return `${userPrefixOf(resource)}${resource.metadata.uid}`;
+  return `${userPrefixOf(storedNameOf(resource))}${resource.metadata.uid}`;
 }
 
 /** This user has no roles. It records that the operator has given the keyspace the authority. */
 export function authorityUserOf(resource: KubeObject, { fingerprint }: Authority): string {
-  return `${userPrefixOf(resource)}authority-${fingerprint.replaceAll(':', '').slice(0, 32)}`;
+  const id = fingerprint.replaceAll(':', '').slice(0, 32);
+  return `${userPrefixOf(storedNameOf(resource))}authority-${id}`;
 }
 
 export function isAuthorityUser(user: string): boolean {
-  return user.includes(':authority-');
+  return user.split(':')[2]?.startsWith('authority-') === true;
 }
 
-/** The users of all resources that have had this name start with it. */
-export function userPrefixOf({ metadata }: KubeObject): string {
-  return `matrixkvkeyspace:${metadata.name}:`;
+/** The users of all resources that have had this keyspace start with it. */
+export function userPrefixOf(keyspace: string): string {
+  return `${markerUserOf(keyspace)}:`;
+}
+
+/** This user has no roles. It records that another namespace may know passwords of the keyspace. */
+export function markerUserOf(keyspace: string): string {
+  return `matrixkvkeyspace:${keyspace}`;
+}
+
+/** Undefined unless the user is one of the operator's. */
+export function keyspaceOfUser(user: string): string | undefined {
+  return /^matrixkvkeyspace:([^:]+)/.exec(user)?.[1];
 }

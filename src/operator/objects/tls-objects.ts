@@ -3,6 +3,7 @@
 
 import { isIP } from 'node:net';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
+import { allowedNamespacesOf } from '../cluster/allowed-namespaces.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT, instanceLabels, LABELS, PEER_PORT, selectorOf } from '../cluster/names.ts';
 import {
@@ -49,6 +50,8 @@ const OPERATOR_LABELS = [
   { [LABELS.operator]: 'true' },
 ];
 
+const NAMESPACE_LABEL = 'kubernetes.io/metadata.name';
+
 const ANY_PROMETHEUS = {
   namespaceSelector: {},
   podSelector: {
@@ -87,16 +90,21 @@ export function networkPolicy(
     numbers.map((port) => ({ port, protocol: 'TCP' }));
   const operators = OPERATOR_LABELS.map((matchLabels) => ({
     namespaceSelector: {
-      matchLabels: { 'kubernetes.io/metadata.name': options.operatorNamespace },
+      matchLabels: { [NAMESPACE_LABEL]: options.operatorNamespace },
     },
     podSelector: { matchLabels },
   }));
   const scrapers = options.metricsFrom.length > 0 ? options.metricsFrom : [ANY_PROMETHEUS];
+  const values = allowedNamespacesOf(cluster).map(({ name }) => name);
+  const tenants = {
+    namespaceSelector: { matchExpressions: [{ key: NAMESPACE_LABEL, operator: 'In', values }] },
+  };
   const ingress = [
     { from: [{ podSelector: {} }] },
     { from: [...operators, ...scrapers], ports: ports(CLIENT_PORT) },
     // A rule with an empty `from` would admit everyone.
     ...(clients.length === 0 ? [] : [{ from: clients, ports: ports(CLIENT_PORT, PEER_PORT) }]),
+    ...(values.length === 0 ? [] : [{ from: [tenants], ports: ports(CLIENT_PORT) }]),
   ];
   return ownedObject(
     cluster,

@@ -4,11 +4,11 @@
 import { type Clock, sleep } from '../../lib/kernel/clock.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 import type { Random } from '../../lib/kernel/random.ts';
-import { clusterNameOf } from '../cluster/spec-fields.ts';
+import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { type Kind, KubeError, type ObjectKey, type Where } from '../kube/kube-client.ts';
 import { ObjectCache } from '../kube/object-cache.ts';
-import { keyOf } from '../kube/object-key.ts';
+import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
 export interface OptionalWatchesOptions {
@@ -55,9 +55,9 @@ export class OptionalWatches {
   }
 
   /** The resources of the cluster that are known so far. */
-  resourcesOf(kind: Kind, { namespace, name }: ObjectKey): readonly KubeObject[] {
-    const all = this.#caches.flatMap((cache) => (cache.kind === kind ? cache.list(namespace) : []));
-    return all.filter((resource) => clusterNameOf(resource) === name);
+  resourcesOf(kind: Kind, cluster: ObjectKey): readonly KubeObject[] {
+    const all = this.#caches.flatMap((cache) => (cache.kind === kind ? cache.list() : []));
+    return all.filter((resource) => formatKey(clusterKeyOf(resource)) === formatKey(cluster));
   }
 
   keysOf(kind: Kind, cluster: ObjectKey): readonly ObjectKey[] {

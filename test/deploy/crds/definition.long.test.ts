@@ -54,6 +54,10 @@ const REFUSED: readonly (readonly [over: JsonObject, complaint: RegExp])[] = [
     /spec.tls.sharedIssuer.*must be true/,
   ],
   [{ tls: { networkPolicy: { clients: [{}] } } }, /spec.tls.networkPolicy.clients.*either ipBlock/],
+  [{ allowedNamespaces: [{ name: 'a' }] }, /spec.allowedNamespaces.*mode Require/],
+  [{ tls: { mode: 'Prefer' }, allowedNamespaces: [{ name: 'a' }] }, /mode Require/],
+  [{ tls: {}, allowedNamespaces: [{ name: '*' }] }, /must be the name of a namespace/],
+  [{ tls: {}, allowedNamespaces: [{ name: 'a', maxQuota: '1GB' }] }, /maxQuota.*64Ki to 8Gi/],
   [{ failover: { downAfter: '5s' } }, /spec.failover.downAfter.*must be a duration .*such as 90s/],
   [
     { failover: { downAfter: '5 minutes' } },

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { request } from 'node:https';
+import { type RequestOptions, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, before, suite, type TestContext, test } from 'node:test';
@@ -26,7 +26,7 @@ import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { findProgram } from '../../harness/programs.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 import { type ControlPlane, Scenario, startControlPlane } from './operator-harness.ts';
-import { SMALL, shrink, untilReconciled } from './operator-tls-scenarios.ts';
+import { nodeCertificate, SMALL, shrink, untilReconciled } from './operator-tls-scenarios.ts';
 
 const DEFINITION = join(import.meta.dirname, '../../../deploy/crds/matrixkvkeyspaces.yaml');
 const [OK, REJECTED, DENIED] = [200, 401, 403];
@@ -42,6 +42,7 @@ suite('Access to keyspaces', { skip: kube.skip }, () => {
   after(() => started?.server.close());
 
   test("a keyspace's authority signs its users, until it is revoked", signLikeKamaji);
+  test('other namespaces get separate keyspaces, only while they are allowed', allowNamespaces);
 });
 
 async function signLikeKamaji(t: TestContext): Promise<void> {
@@ -96,6 +97,74 @@ async function signLikeKamaji(t: TestContext): Promise<void> {
   assert.equal(Object(await ask('/v1/keyspaces/manual')).auth.clientAuthorities.length, 1);
 }
 
+async function allowNamespaces(t: TestContext): Promise<void> {
+  const open = (namespace: string): Promise<Scenario> => Scenario.open(t, plane(), namespace);
+  const [s, a, ab] = [await open('kv'), await open('a'), await open('a-b')];
+  s.otherNamespaces = ['a', 'a-b'];
+  const { call, put, ask } = await startCluster(t, s);
+  const spec = { cluster: 'kv/demo', quota: '4Gi' };
+  await a.create(KINDS.keyspace, 'b-c', { spec });
+  await ab.create(KINDS.keyspace, 'c', { spec: { ...spec, clientAuthority: true } });
+  await a.create(KINDS.keyspace, 'n'.repeat(53), { spec });
+  await untilKeyspace(a, { name: 'n'.repeat(53), reason: 'NameTooLong' });
+  // The cluster exists, is missing, and is in a namespace that the operator does not watch.
+  for (const cluster of ['kv/demo', 'kv/none', 'default/demo']) {
+    await a.patch(KINDS.keyspace, 'b-c', { spec: { cluster } });
+    const message = await untilKeyspace(a, { name: 'b-c', reason: 'ClusterNotFound' });
+    assert.equal(
+      message,
+      `MatrixKVCluster ${cluster} does not exist, or does not allow this namespace`,
+    );
+  }
+  await a.patch(KINDS.keyspace, 'b-c', { spec });
+
+  const { fingerprint256 } = await nodeCertificate(s);
+  await s.changeSpec({ allowedNamespaces: [{ name: 'a', maxQuota: '1Mi' }, { name: 'a-b' }] });
+  assert.match(await untilKeyspace(a, { name: 'b-c', reason: 'Available' }), /quota to 1 ?MiB$/);
+  await untilKeyspace(ab, { name: 'c', reason: 'Available' });
+  const [first, second] = [await credentialsIn(a, 'b-c-etcd'), await credentialsIn(ab, 'c-etcd')];
+  for (const files of [first, second]) await s.untilEqual(() => put(files, 'key'), OK);
+  for (const [name, quotaBytes] of Object.entries({ '1ns-a-b-c': 2 ** 20, '3ns-a-b-c': 2 ** 32 })) {
+    assert.partialDeepStrictEqual(await ask(`/v1/keyspaces/${name}`), { quotaBytes, keys: 1 });
+  }
+  const headers = { 'matrixkv-keyspace': '3ns-a-b-c' };
+  assert.equal(await put({ ...first, headers }, 'key'), DENIED);
+  assert.equal((await nodeCertificate(s)).fingerprint256, fingerprint256);
+  const { ingress } = Object(await s.get(KINDS.networkPolicy, 'demo-nodes')).spec;
+  assert.deepEqual(ingress.at(-1).from[0].namespaceSelector.matchExpressions[0].values, [
+    'a',
+    'a-b',
+  ]);
+
+  // One tenant keeps a password and deletes its resource. The other keeps its certificates.
+  const root = { name: 'root', password: 'secret' };
+  await call(first, '/v3/auth/user/add', root);
+  await call(first, '/v3/auth/user/grant', { user: 'root', role: 'root' });
+  await call(first, '/v3/auth/enable', {});
+  const { token } = JSON.parse((await call(first, '/v3/auth/authenticate', root)).body);
+  const withToken = { ca: first.ca, headers: { authorization: token } };
+  const signed = await signedBy(ab, 'c-etcd-ca', 'root');
+  await a.delete(KINDS.keyspace, 'b-c');
+  await s.untilEqual(async () => (await a.names(KINDS.keyspace)).includes('b-c'), false);
+  const reach = (): Promise<readonly boolean[]> =>
+    Promise.all(
+      [first, withToken, second, signed].map(async (one) => (await put(one, 'key')) === OK),
+    );
+  await s.untilEqual(reach, [false, true, true, true]);
+  await s.changeSpec({ allowedNamespaces: [{ name: 'a-b' }] });
+  await s.untilEqual(reach, [false, false, true, true]);
+  await s.changeSpec({ allowedNamespaces: null });
+  await untilReconciled(s, () => ask('/v1/auth/users'), { users: [] });
+  await s.untilEqual(reach, [false, false, false, false]);
+  await untilKeyspace(ab, { name: 'c', reason: 'ClusterNotFound' });
+
+  await s.changeSpec({ allowedNamespaces: [{ name: 'a-b' }] });
+  await untilKeyspace(ab, { name: 'c', reason: 'Available' });
+  const renewed = await signedBy(ab, 'c-etcd-ca', 'root');
+  assert.deepEqual([await put(signed, 'more'), await put(renewed, 'more')], [REJECTED, OK]);
+  assert.equal((await ask('/v1/keyspaces/3ns-a-b-c'))['keys'], 2);
+}
+
 /** Starts the operator, its cluster, and a real node with that cluster's certificates. */
 async function startCluster(t: TestContext, s: Scenario) {
   shrink(s);
@@ -115,7 +184,7 @@ async function startCluster(t: TestContext, s: Scenario) {
   const admin = { ...(await credentialsIn(s, 'demo-operator')), ca };
 
   /** It dials an IP address, so only the certificate selects a keyspace. */
-  const call = async (files: TestCredentials, path: string, body?: JsonObject) => {
+  const call = async (files: RequestOptions, path: string, body?: JsonObject) => {
     const method = body === undefined ? 'GET' : 'POST';
     const sent = request(`${url}${path}`, { ...files, method, agent: false });
     const [response] = await once(sent.end(JSON.stringify(body)), 'response');
@@ -126,7 +195,7 @@ async function startCluster(t: TestContext, s: Scenario) {
     assert.ok(response.status < 300, response.body);
     return JSON.parse(response.body);
   };
-  const put = async (files: TestCredentials, key: string): Promise<number> =>
+  const put = async (files: RequestOptions, key: string): Promise<number> =>
     (await call(files, '/v3/kv/put', { key: btoa(key) })).status;
   const version = async (): Promise<boolean> =>
     Number((await ask('/v1/cluster'))['clusterVersion']) >= KEYSPACE_AUTH_VERSION;
@@ -140,12 +209,12 @@ async function credentialsIn(s: Scenario, name: string): Promise<TestCredentials
   return { ...keyPairIn(secret), ca: textIn(secret, 'ca.crt') };
 }
 
-/** The credentials of the user `a`. Like Kamaji, it uses one file to sign and to verify. */
-async function signedBy(s: Scenario, name: string): Promise<TestCredentials> {
+/** The credentials of an etcd user. Like Kamaji, it uses one file to sign and to verify. */
+async function signedBy(s: Scenario, name: string, user = 'a'): Promise<TestCredentials> {
   const secret: Secret = await s.get(KINDS.secret, name);
   const [ca, key] = [textIn(secret, 'ca.crt'), textIn(secret, 'ca.key')];
   assert.match(key, /^-----BEGIN RSA PRIVATE KEY/);
-  return { ...(await issueWithRsa({ cert: ca, key }, 'a')), ca };
+  return { ...(await issueWithRsa({ cert: ca, key }, user)), ca };
 }
 
 /** Waits for a reason of the Ready condition of the current spec, and returns its message. */

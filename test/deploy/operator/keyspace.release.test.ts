@@ -8,7 +8,10 @@ import { join } from 'node:path';
 import { after, before, suite, type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { KEYSPACE_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import {
+  KEYSPACE_AUTH_VERSION,
+  KEYSPACE_VERSION,
+} from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import { checkClientIdentity } from '../../../src/lib/tls/identity.ts';
 import { TestAuthority } from '../../../src/lib/tls/testing/test-authority.ts';
@@ -71,6 +74,9 @@ async function validate(t: TestContext): Promise<void> {
   }
   for (const quota of ['63Ki', '9Gi', '1GiB']) assert.match(await dryRun({ quota }), /64Ki to 8Gi/);
   for (const retention of ['1d', '500ms']) assert.match(await dryRun({ retention }), /a duration/);
+  assert.equal(await dryRun({ cluster: 'kv/demo' }), '');
+  for (const cluster of ['/a', 'a/b/c', 'a'.repeat(41)])
+    assert.match(await dryRun({ cluster }), /NAME/);
   for (const name of ['1a', 'a.b', 'a'.repeat(59)]) assert.match(await dryRun({}, name), /most 58/);
 }
 
@@ -193,8 +199,11 @@ async function grantAndRevoke(t: TestContext): Promise<void> {
 }
 
 async function copyIssued(t: TestContext): Promise<void> {
-  const s = await open(t, 'issued');
-  await s.createCluster({ ...SMALL, tls: { issuerRef: { name: 'company' } } });
+  const team = await Scenario.open(t, plane(), 'team');
+  const s = await open(t, 'issued', ['team']);
+  s.clusterVersion = KEYSPACE_AUTH_VERSION;
+  const allowedNamespaces = [{ name: 'team' }];
+  await s.createCluster({ ...SMALL, allowedNamespaces, tls: { issuerRef: { name: 'company' } } });
   await s.create(KINDS.keyspace, 'issued', { spec: SPEC });
   const authority = await TestAuthority.create('company');
   const issue = async (name: string): Promise<void> => {
@@ -213,6 +222,23 @@ async function copyIssued(t: TestContext): Promise<void> {
   await untilKeyspace(s, 'Available');
   assert.equal((await clientCertificate(s)).issuer, 'CN=company');
 
+  const name = '4ns-team-team-etcd';
+  const leftovers = async (): Promise<readonly string[]> =>
+    [...(await s.names(KINDS.certificate)), ...(await s.names(KINDS.secret))].filter((one) =>
+      one.startsWith(name),
+    );
+  const deletion = (): Promise<void> => team.delete(KINDS.keyspace, 'team');
+  for (const end of [deletion, () => s.changeSpec({ allowedNamespaces: null })]) {
+    await team.create(KINDS.keyspace, 'team', { spec: { cluster: 'issued/demo' } });
+    await s.untilEqual(leftovers, [name]);
+    await issue(name);
+    await untilKeyspace(team, 'Available');
+    assert.equal((await clientCertificate(team)).issuer, 'CN=company');
+    await end();
+    await s.untilEqual(leftovers, []);
+    if (end === deletion) await s.untilEqual(() => team.names(KINDS.secret), []);
+  }
+
   // Nothing is left to revoke, so the finalizer must not hold the resource.
   await s.deleteCluster();
   await s.delete(KINDS.keyspace, 'issued');
@@ -220,11 +246,16 @@ async function copyIssued(t: TestContext): Promise<void> {
 }
 
 /** The keyspace of a test has the name of its namespace, because all tests share the node. */
-async function open(t: TestContext, namespace: string): Promise<Scenario> {
+async function open(
+  t: TestContext,
+  namespace: string,
+  others: readonly string[] = [],
+): Promise<Scenario> {
   const s = await Scenario.open(t, plane(), namespace);
   shrink(s);
   s.clusterVersion = KEYSPACE_VERSION;
   s.keyspaceNode = node().url;
+  s.otherNamespaces = others;
   await s.startOperator({ withKeyspaces: true });
   return s;
 }

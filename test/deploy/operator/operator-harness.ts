@@ -108,6 +108,8 @@ export class Scenario {
   clusterVersion = 2;
   /** The URL of a real node, which serves the requests about keyspaces and users. */
   keyspaceNode: string | undefined;
+  /** The operator watches these too. */
+  otherNamespaces: readonly string[] = [];
   /** The warnings that the operator logged about backups and keyspaces. */
   readonly warnings: string[] = [];
   /** The gauges of backups and keyspaces, by resource. */
@@ -135,12 +137,13 @@ export class Scenario {
 
   async startOperator({ withBackups = false, withKeyspaces = false } = {}): Promise<void> {
     const api = this.#connect(this.#plane.operatorToken);
+    const namespaces = [this.namespace, ...this.otherNamespaces];
     const common = { clock: this.#clock, random: new SeededRandom(1), observer: NOOP_OBSERVER };
     const queue = new WorkQueue({
       ...common,
       work: async (key) => {
         const { requeueAfterMs, node } = await controller.reconcile(parseKey(key));
-        if (node !== undefined) void keyspaces.checkFullness(parseKey(key), node);
+        if (node !== undefined) keyspaces.checkCluster(parseKey(key), node);
         this.#reconciles += 1;
         if (requeueAfterMs !== undefined) queue.addAfter(key, requeueAfterMs);
       },
@@ -152,19 +155,20 @@ export class Scenario {
     const warn = (_: object, message: string): void => void this.warnings.push(message);
     const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
     const gauges = { replace: this.gauges.set.bind(this.gauges) };
-    const optional = { ...common, api, events, gauges, observer, namespaces: [this.namespace] };
+    const optional = { ...common, api, events, gauges, observer, namespaces };
     const transfers = new TransferOperator({ ...optional, ...images });
     const database = new DatabaseClient((url, request) => this.#respond(new URL(url), request));
     const keyspaces = new KeyspaceOperator({
       ...optional,
       database,
+      readCluster: (key) => watches.get(KINDS.cluster, key),
       observeCluster: (key) => controller.observe(key),
     });
     let isListed = false;
     const watches = new Watches({
       ...common,
       api,
-      namespaces: [this.namespace],
+      namespaces,
       mayReadNodes: true,
       onChange: (key) => isListed && queue.add(formatKey(key)),
       onClusterChange: (cluster, _change, previous) => {
