@@ -11,6 +11,7 @@ const IMPORT = /^import (?:\{([^}]*)\}|\* as (\w+)) from '([^']+)';/gm;
 const REACHED_THROUGH_OTHERS: readonly string[] = [
   'src/cli/http/api.ts decode',
   'src/cli/command-context.ts parseInteger',
+  'src/lib/etcd-snapshot/etcd-schema.ts decodeRecord',
   'src/lib/kernel/json-reader.ts parseObject',
   'src/node/features/etcd/state/transaction.ts decodeTransaction',
   'src/node/features/machine/split-command.ts decodeSplit',

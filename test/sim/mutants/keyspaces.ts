@@ -262,8 +262,8 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: GROUPS,
-        replace: 'value: txn }, session);',
-        by: 'value: txn }, member.mayHaveApplied ? undefined : session);',
+        replace: 'value: txn }, session, issuer);',
+        by: 'value: txn }, member.mayHaveApplied ? undefined : session, issuer);',
       },
     ],
     scenario: 'write-groups',
