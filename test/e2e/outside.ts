@@ -33,12 +33,17 @@ export async function outsideTls(address: string): Promise<object> {
   return { ...tls, hosts: [...tls.hosts, address] };
 }
 
-/** Needs the keyspace `tenant` with some keys. The caller closes the client. */
-export async function connectFromOutside(host: string): Promise<Client> {
+/** Creates the guide's Service, and resolves with its port on the Nodes. */
+export async function exposeDatabase(): Promise<number> {
   const [service] = await readExamples();
   await apply({ ...service, spec: { ...service.spec, type: 'NodePort' } });
   const get = ['get', 'service', '-n', NAMESPACE, service.metadata.name];
-  const port = Number(await kubectl(...get, '-o', 'jsonpath={.spec.ports[0].nodePort}'));
+  return Number(await kubectl(...get, '-o', 'jsonpath={.spec.ports[0].nodePort}'));
+}
+
+/** Needs the keyspace `tenant` with some keys. The caller closes the client. */
+export async function connectFromOutside(host: string): Promise<Client> {
+  const port = await exposeDatabase();
   await mkv('user', 'add', 'alice', '--admin', '--read', OUTSIDE_PREFIX, '--write', OUTSIDE_PREFIX);
   const token = (await mkv('token', 'create', 'alice', '--ttl', '8h')).trim();
   const secret = await readSecret('tenant-etcd');
@@ -47,7 +52,7 @@ export async function connectFromOutside(host: string): Promise<Client> {
   await untilTrue('an etcd client reaches its keyspace through the NodePort', {
     withinMs: WAIT_MS,
     problem: async () => {
-      for (const name of ['tenant-etcd.example.com', 'tenant-etcd', `tenant-etcd.${NAMESPACE}`]) {
+      for (const name of ['kv.example.com', 'tenant-etcd', `tenant-etcd.${NAMESPACE}`]) {
         assert.ok((await countEtcdKeys(entrance, { name, cert, key })) > 0, name);
       }
       return '';
