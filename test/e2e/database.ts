@@ -15,6 +15,7 @@ import {
   type Pod,
   podsOf,
 } from './kubernetes.ts';
+import { killProgram } from './machines.ts';
 import { readSession } from './session.ts';
 
 export const NAMESPACE = 'kv';
@@ -223,6 +224,15 @@ export async function deleteWithVolume(...pods: readonly string[]): Promise<void
   const options = ['-n', NAMESPACE, '--wait=false'];
   await kubectl('delete', 'pvc', ...pods.map((pod) => `data-${pod}`), ...options);
   await kubectl('delete', 'pod', ...pods, ...options);
+}
+
+/** Where it can, it kills the process too, which could otherwise hand over its leadership. */
+export async function destroyWithVolume(name: string): Promise<void> {
+  const pod = (await dataPods()).find(({ metadata }) => metadata.name === name);
+  const machine = must(pod?.spec.nodeName, `${name} has a machine`);
+  const container = must(pod?.status.containerStatuses?.[0]?.containerID, `${name} runs`);
+  await deleteWithVolume(name);
+  if (readSession().ownsMachines) await killProgram(machine, container);
 }
 
 /** Returns the store that leads the most shards, excluding the one on the Node `notOn`. */

@@ -21,7 +21,6 @@ const PROGRAM = new URL('object-load.ts', import.meta.url);
 const OUTAGE_LOG = new URL('outage-log.ts', import.meta.url);
 /** The Nodes of the local cluster have the images of this version. */
 const VERSION = 'v1.34.4';
-const PODS = `/api/v1/namespaces/${NAMESPACE}/pods`;
 /** Where the pods mount the Secret with the control plane's own files. */
 const FILES = '/hosted';
 const WAIT_MS = 240_000;
@@ -32,16 +31,36 @@ interface PodSpec {
   readonly restartPolicy?: string;
 }
 
+export interface Tenant {
+  /** The name of its MatrixKVKeyspace. */
+  readonly keyspace: string;
+  readonly namespace: string;
+  /** Replaces the endpoints in the keyspace's Secret. */
+  readonly endpoint?: string;
+}
+
 /** All its objects have names that start with that of its keyspace. */
 export class HostedControlPlane {
   readonly keyspace: string;
+  readonly namespace: string;
+  readonly #pods: string;
+  #hasControllers = false;
 
-  private constructor(keyspace: string) {
+  private constructor({ keyspace, namespace }: Tenant) {
     this.keyspace = keyspace;
+    this.namespace = namespace;
+    this.#pods = `/api/v1/namespaces/${namespace}/pods`;
   }
 
   static async start(keyspace: string): Promise<HostedControlPlane> {
-    const metadata = { name: keyspace, namespace: NAMESPACE };
+    const plane = await HostedControlPlane.startApiServer({ keyspace, namespace: NAMESPACE });
+    await plane.startControllers();
+    return plane;
+  }
+
+  static async startApiServer(tenant: Tenant): Promise<HostedControlPlane> {
+    const { keyspace, namespace } = tenant;
+    const metadata = { name: keyspace, namespace };
     await apply({
       apiVersion: 'v1',
       kind: 'Secret',
@@ -50,9 +69,8 @@ export class HostedControlPlane {
     });
     const spec = { selector: { app: `${keyspace}-kube-apiserver` }, ports: [{ port: 6443 }] };
     await apply({ apiVersion: 'v1', kind: 'Service', metadata, spec });
-    await startPod(keyspace, await apiServerOf(keyspace));
-    const plane = new HostedControlPlane(keyspace);
-    await plane.startControllers();
+    const plane = new HostedControlPlane(tenant);
+    await startPod(plane, await apiServerOf(tenant));
     return plane;
   }
 
@@ -60,16 +78,24 @@ export class HostedControlPlane {
     const name = 'kube-controller-manager';
     const command = [name, `--kubeconfig=${FILES}/kubeconfig`, '--secure-port=0'];
     const image = `registry.k8s.io/${name}:${VERSION}`;
-    await startPod(this.keyspace, { containers: [{ name, command, image }] });
+    await startPod(this, { containers: [{ name, command, image }] });
+    this.#hasControllers = true;
   }
 
   async stopControllers(): Promise<void> {
-    await kubectl('delete', 'pod', `${this.keyspace}-kube-controller-manager`, '-n', NAMESPACE);
+    await kubectl(
+      'delete',
+      'pod',
+      `${this.keyspace}-kube-controller-manager`,
+      '-n',
+      this.namespace,
+    );
+    this.#hasControllers = false;
   }
 
   /** Runs kubectl as an administrator of this control plane. */
   kubectl(...args: readonly string[]): Promise<string> {
-    const pod = [`${this.keyspace}-kube-apiserver`, '-n', NAMESPACE];
+    const pod = [`${this.keyspace}-kube-apiserver`, '-n', this.namespace];
     return kubectl('exec', ...pod, '--', 'kubectl', `--kubeconfig=${FILES}/kubeconfig`, ...args);
   }
 
@@ -85,10 +111,11 @@ export class HostedControlPlane {
         serverOf(this.keyspace),
         `${FILES}/token`,
         `${paceMs}`,
+        ...(this.#hasControllers ? ['--scale'] : []),
       ],
       env: [{ name: 'NODE_EXTRA_CA_CERTS', value: `${FILES}/ca.crt` }],
     };
-    await startPod(this.keyspace, { containers: [container], restartPolicy: 'Never' });
+    await startPod(this, { containers: [container], restartPolicy: 'Never' });
   }
 
   /** Waits until the controllers have scaled the Deployment three more times. */
@@ -104,9 +131,9 @@ export class HostedControlPlane {
   }
 
   /** Stops the load, and asserts that no acknowledged write and no event was lost. */
-  async finishLoad(context: TestContext): Promise<ObjectLoadReport> {
+  async finishLoad(context: Pick<TestContext, 'diagnostic'>): Promise<ObjectLoadReport> {
     const stop = ['node', '--eval', 'process.kill(1, "SIGTERM")'];
-    await kubectl('exec', `${this.keyspace}-load`, '-n', NAMESPACE, '--', ...stop);
+    await kubectl('exec', `${this.keyspace}-load`, '-n', this.namespace, '--', ...stop);
     const find = async (): Promise<string> => /^\{.*\}$/m.exec(await this.#readLog())?.[0] ?? '';
     await untilTrue('the load ends', {
       withinMs: WAIT_MS,
@@ -118,9 +145,10 @@ export class HostedControlPlane {
     for (const outage of report.outages) context.diagnostic(attribute('kube-apiserver', outage));
     context.diagnostic(`checked: ${acknowledged} writes, ${events} events`);
     context.diagnostic(`failed requests: ${failures} ${lastFailure}`);
-    context.diagnostic(
-      `controller manager restarts: ${await this.restartsOf('kube-controller-manager')}`,
-    );
+    if (this.#hasControllers) {
+      const restarts = await this.restartsOf('kube-controller-manager');
+      context.diagnostic(`controller manager restarts: ${restarts}`);
+    }
     assert.deepEqual(report.violations, []);
     assert.ok(acknowledged > 0, lastFailure);
     assert.equal(await this.restartsOf('kube-apiserver'), 0);
@@ -128,12 +156,12 @@ export class HostedControlPlane {
   }
 
   async restartsOf(container: string): Promise<number | undefined> {
-    const { status } = await look<Pod>(`${PODS}/${this.keyspace}-${container}`);
+    const { status } = await look<Pod>(`${this.#pods}/${this.keyspace}-${container}`);
     return status.containerStatuses?.[0]?.restartCount;
   }
 
   #readLog(): Promise<string> {
-    return readText(`${PODS}/${this.keyspace}-load/log`);
+    return readText(`${this.#pods}/${this.keyspace}-load/log`);
   }
 }
 
@@ -142,7 +170,7 @@ function serverOf(keyspace: string): string {
 }
 
 /** It mounts the keyspace's Secret exactly as the guide shows. */
-async function apiServerOf(keyspace: string): Promise<PodSpec> {
+async function apiServerOf({ keyspace, endpoint }: Tenant): Promise<PodSpec> {
   const guide = await readFile(GUIDE, 'utf8');
   const text = /^## Connect a kube-apiserver$.*?^```yaml\n(.*?)^```/ms.exec(guide)?.[1];
   const { containers, volumes } = parse(
@@ -163,8 +191,16 @@ async function apiServerOf(keyspace: string): Promise<PodSpec> {
   ];
   const httpGet = { path: '/readyz', port: 6443, scheme: 'HTTPS' };
   const startupProbe = { httpGet, periodSeconds: 2, timeoutSeconds: 5, failureThreshold: 120 };
+  // As in kubeadm's manifest, the kubelet restarts an API server whose etcd fails for 80 s.
+  const livenessProbe = {
+    httpGet: { ...httpGet, path: '/livez' },
+    timeoutSeconds: 15,
+    failureThreshold: 8,
+  };
   const image = `registry.k8s.io/kube-apiserver:${VERSION}`;
-  return { containers: [{ ...containers[0], image, command, startupProbe }], volumes };
+  const container = { ...containers[0], image, command, startupProbe, livenessProbe };
+  if (endpoint !== undefined) container.env = [{ name: 'ENDPOINTS', value: endpoint }];
+  return { containers: [container], volumes };
 }
 
 async function filesOf(keyspace: string): Promise<Readonly<Record<string, string>>> {
@@ -196,7 +232,7 @@ async function filesOf(keyspace: string): Promise<Readonly<Record<string, string
 
 /** The pod has no credentials for the outer cluster. */
 async function startPod(
-  keyspace: string,
+  { keyspace, namespace }: Tenant,
   { containers: [container], volumes = [], ...rest }: PodSpec,
 ): Promise<void> {
   const name = `${keyspace}-${container.name}`;
@@ -212,10 +248,11 @@ async function startPod(
     ],
     volumes: [...volumes, { name: keyspace, secret: { secretName: keyspace } }],
   };
-  const metadata = { name, namespace: NAMESPACE, labels: { app: name } };
+  const metadata = { name, namespace, labels: { app: name } };
   await apply({ apiVersion: 'v1', kind: 'Pod', metadata, spec });
+  const path = `/api/v1/namespaces/${namespace}/pods/${name}`;
   await untilTrue(`${name} is ready`, {
     withinMs: WAIT_MS,
-    problem: async () => (isReady(await look<Pod>(`${PODS}/${name}`)) ? '' : 'its readiness'),
+    problem: async () => (isReady(await look<Pod>(path)) ? '' : 'its readiness'),
   });
 }

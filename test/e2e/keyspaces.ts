@@ -1,23 +1,28 @@
-// Waits for a MatrixKVKeyspace of the shared cluster.
+// Creates and waits for a MatrixKVKeyspace of the shared cluster.
 
 import { until } from '../harness/until.ts';
-import { NAMESPACE } from './database.ts';
-import { type Condition, kubectl, look } from './kubernetes.ts';
+import { NAME, NAMESPACE } from './database.ts';
+import { apply, type Condition, kubectl, look } from './kubernetes.ts';
 
-const RESOURCES = `/apis/matrixkv.io/v1alpha1/namespaces/${NAMESPACE}/matrixkvkeyspaces`;
+/** Does not wait. */
+export async function applyKeyspace(name: string, namespace = NAMESPACE): Promise<void> {
+  const kind = { apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVKeyspace' };
+  const cluster = namespace === NAMESPACE ? NAME : `${NAMESPACE}/${NAME}`;
+  await apply({ ...kind, metadata: { name, namespace }, spec: { cluster } });
+}
 
 /** Resolves with the elapsed milliseconds. */
-export function untilKeyspaceReady(name: string): Promise<number> {
+export function untilKeyspaceReady(name: string, namespace = NAMESPACE): Promise<number> {
+  const path = `/apis/matrixkv.io/v1alpha1/namespaces/${namespace}/matrixkvkeyspaces/${name}`;
   return until(
     { what: `keyspace ${name} is ready`, withinMs: 300_000, pollMs: 3_000 },
     async () => {
+      const { status } = await look<{ status?: { conditions?: readonly Condition[] } }>(path);
+      if (status?.conditions?.[0]?.status === 'True') return '';
       // The kubelet updates mounted files about once a minute, and whenever their pod changes.
       const annotation = `matrixkv.io/e2e-refresh=${Date.now()}`;
       await kubectl('annotate', 'pods', '--all', '--overwrite', '-n', NAMESPACE, annotation);
-      const { status } = await look<{ status: { conditions?: readonly Condition[] } }>(
-        `${RESOURCES}/${name}`,
-      );
-      return status.conditions?.[0]?.status === 'True' ? '' : JSON.stringify(status);
+      return JSON.stringify(status ?? {});
     },
   );
 }

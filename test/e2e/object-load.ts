@@ -1,6 +1,6 @@
-// Runs in a pod, and loads a hosted kube-apiserver: it creates, changes and deletes objects, scales
-// a Deployment, and watches all of it. After SIGTERM it compares the acknowledged writes with the
-// events and with the stored objects, and prints the result as one line of JSON.
+// Runs in a pod, and loads a hosted kube-apiserver: it creates, changes and deletes objects, and
+// watches them. With --scale it also scales a Deployment. After SIGTERM it compares the
+// acknowledged writes with the events and the stored objects, and prints one line of JSON.
 
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -65,7 +65,7 @@ const pods = await watch('pods');
 const [ofConfigMaps, ofSecrets] = await Promise.all([
   write('configmaps'),
   write('secrets'),
-  scale(),
+  process.argv.includes('--scale') ? scale() : undefined,
 ]);
 await check('configmaps', { view: configMaps, acknowledged: ofConfigMaps });
 await check('secrets', { view: secrets, acknowledged: ofSecrets });

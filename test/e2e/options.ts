@@ -34,7 +34,7 @@ ${SCENARIO_NAMES.map((name) => `  ${name.padEnd(WIDTH)}${SCENARIOS[name]}`).join
 
 By default the command creates a kind cluster on this machine. That needs Go 1.26, and either root on Debian or
 Docker, debootstrap and jq. If KUBECONFIG is set, it uses that cluster with --image, and skips the scenarios
-that stop or drain Nodes, or install a release or a StorageClass.
+that stop, drain or dial Nodes, or install a release or a StorageClass.
 
 Exit codes: 0 all scenarios passed, 1 failure, 2 usage error, 130 interrupted.
 `;

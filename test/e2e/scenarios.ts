@@ -30,6 +30,8 @@ export const SCENARIOS = {
   keyspace: 'a hosted Kubernetes loses nothing when its keyspace loses a pod and its volume',
   'point-in-time':
     'a hosted Kubernetes gets a deleted namespace back, and its neighbor sees no error',
+  'control-planes':
+    'twenty kube-apiservers on three data pods outlast the loss of a pod and a volume',
   artifacts: 'the chart and install.yaml of npm run release install its image',
   uninstall: 'clusters outlive the operator and its chart',
   endurance: 'a cluster with two hosted control planes survives hours of random faults',

@@ -36,8 +36,9 @@ export async function readTrust(): Promise<string> {
   return must(data['ca.crt'], 'The ConfigMap has ca.crt');
 }
 
-export async function readSecret(name: string): Promise<Files> {
-  const { data } = await look<{ readonly data: Files }>(`${CORE}/secrets/${name}`);
+export async function readSecret(name: string, namespace = NAMESPACE): Promise<Files> {
+  const path = `/api/v1/namespaces/${namespace}/secrets/${name}`;
+  const { data } = await look<{ readonly data: Files }>(path);
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
 }
 

@@ -70,7 +70,7 @@ export async function countEtcdKeys(
     const call = session.request({ ...headers, 'content-type': 'application/grpc' }, { signal });
     let failure: unknown;
     call.on('response', (received) => {
-      failure = received['grpc-message'];
+      failure = decodeURI(`${received['grpc-message']}`);
     });
     call.end(Buffer.concat([Buffer.of(0, 0, 0, 0, message.length), message]));
     const body = Buffer.concat(await call.toArray());

@@ -10,9 +10,8 @@ import { until } from '../../harness/until.ts';
 import {
   allPods,
   createDatabase,
-  dataPods,
   deleteDatabase,
-  deleteWithVolume,
+  destroyWithVolume,
   mkv,
   NAME,
   NAMESPACE,
@@ -24,7 +23,6 @@ import { HostedControlPlane } from '../hosted-control-plane.ts';
 import { untilKeyspaceReady } from '../keyspaces.ts';
 import { kubectl } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
-import { killProgram } from '../machines.ts';
 import { connectFromOutside, outsideTls, readNodeAddress } from '../outside.ts';
 import { getFrom, type Response } from '../port-forward.ts';
 import { incarnationsOf } from '../rollout.ts';
@@ -49,7 +47,7 @@ test('Kubernetes runs on a keyspace whose leader loses its pod and volume', asyn
 
     const { leader } = await readPlacement();
     const lost = must(leader, 'The keyspace has a leader');
-    await destroy(lost.name);
+    await destroyWithVolume(lost.name);
     const tookMs = await until({ what: 'the replica is replaced', ...WAIT }, async () => {
       const { voters } = await readPlacement();
       return voters.length === 3 && !voters.includes(lost.id) ? '' : `voters: ${voters}`;
@@ -72,15 +70,6 @@ async function createKeyspace(): Promise<number> {
   const tookMs = await untilKeyspaceReady('tenant');
   assert.deepEqual(incarnationsOf(await allPods()), before);
   return tookMs;
-}
-
-/** Where it can, it kills the process too, which could otherwise hand over its leadership. */
-async function destroy(name: string): Promise<void> {
-  const pod = (await dataPods()).find(({ metadata }) => metadata.name === name);
-  const machine = must(pod?.spec.nodeName, `${name} has a machine`);
-  const container = must(pod?.status.containerStatuses?.[0]?.containerID, `${name} runs`);
-  await deleteWithVolume(name);
-  if (readSession().ownsMachines) await killProgram(machine, container);
 }
 
 async function readPlacement(): Promise<{ leader: Store | undefined; voters: readonly number[] }> {

@@ -14,10 +14,10 @@ import {
   startS3,
   untilStatus,
 } from '../backups.ts';
-import { createDatabase, deleteDatabase, NAME, NAMESPACE, untilTrue } from '../database.ts';
+import { createDatabase, deleteDatabase, NAMESPACE, untilTrue } from '../database.ts';
 import { HostedControlPlane } from '../hosted-control-plane.ts';
-import { untilKeyspaceReady } from '../keyspaces.ts';
-import { apply, kubectl, podsOf, readText } from '../kubernetes.ts';
+import { applyKeyspace, untilKeyspaceReady } from '../keyspaces.ts';
+import { kubectl, podsOf, readText } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
 import { readSecret } from '../tls-checks.ts';
 
@@ -80,10 +80,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
 });
 
 async function createKeyspaces(): Promise<void> {
-  for (const name of KEYSPACES) {
-    const kind = { apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVKeyspace' };
-    await apply({ ...kind, metadata: { name, namespace: NAMESPACE }, spec: { cluster: NAME } });
-  }
+  for (const name of KEYSPACES) await applyKeyspace(name);
   for (const name of KEYSPACES) await untilKeyspaceReady(name);
 }
 

@@ -1,0 +1,187 @@
+// Twenty kube-apiservers share three data pods. They connect in the three ways of
+// docs/operate/kubernetes-keyspaces.md: from the cluster's namespace, from another namespace, and
+// through one load balancer, for which a NodePort stands in.
+
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { countEtcdKeys } from '../../harness/outside-clients.ts';
+import { pause, until } from '../../harness/until.ts';
+import {
+  changeCluster,
+  createDatabase,
+  dataPods,
+  deleteDatabase,
+  destroyWithVolume,
+  mkv,
+  NAMESPACE,
+  type Shard,
+  type Store,
+  untilWhole,
+} from '../database.ts';
+import { HostedControlPlane, type Tenant } from '../hosted-control-plane.ts';
+import { applyKeyspace, untilKeyspaceReady } from '../keyspaces.ts';
+import { apply, isReady, kubectl } from '../kubernetes.ts';
+import { seconds, withEvidence } from '../load.ts';
+import { killProgram } from '../machines.ts';
+import { exposeDatabase, outsideTls, readNodeAddress } from '../outside.ts';
+import { needsMachines } from '../session.ts';
+import { readSecret } from '../tls-checks.ts';
+
+const COUNT = 20;
+/** A kube-apiserver exits if its first minute is short of CPU. */
+const STARTING_MAX = 2;
+const OTHER_NAMESPACE = 'team-a';
+/** About one write per second to each control plane. */
+const PACE_MS = 4_000;
+const MEASURE_MS = 30_000;
+const WAIT = { withinMs: 300_000, pollMs: 3_000 };
+
+test('twenty control planes outlast the loss of a pod and a volume', needsMachines(), (context) =>
+  withEvidence(context, async () => {
+    const host = await readNodeAddress();
+    await createDatabase({ prophetPods: 1, dataPods: 3, cpu: '500m', tls: await outsideTls(host) });
+    const port = await exposeDatabase();
+    const tenants = await createTenants(`https://${host}:${port}`);
+    const planes = await inBatches(tenants, HostedControlPlane.startApiServer);
+    await checkIsolation(tenants, { host, port });
+    await inBatches(planes, (plane) => plane.startLoad({ paceMs: PACE_MS }));
+    await reportUsage(context);
+
+    await killPod(await readBusiestStore());
+    context.diagnostic(`the volume's replicas are back after ${seconds(await loseVolume())}`);
+    await reportUsage(context);
+
+    await finishLoads(context, planes);
+    for (const namespace of [OTHER_NAMESPACE, NAMESPACE]) {
+      await kubectl('delete', 'mkvkeyspace', '--all', '-n', namespace, '--timeout=120s');
+    }
+    await kubectl('delete', 'namespace', OTHER_NAMESPACE, '--timeout=120s');
+    await deleteDatabase();
+  }),
+);
+
+async function createTenants(loadBalancer: string): Promise<readonly Tenant[]> {
+  await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: OTHER_NAMESPACE } });
+  await changeCluster({ allowedNamespaces: [{ name: OTHER_NAMESPACE, maxQuota: '256Mi' }] });
+  const tenants = Array.from({ length: COUNT }, (_, index) => ({
+    keyspace: `plane-${index}`,
+    namespace: index % 2 === 0 ? NAMESPACE : OTHER_NAMESPACE,
+    ...(index % 3 === 0 && { endpoint: loadBalancer }),
+  }));
+  for (const { keyspace, namespace } of tenants) await applyKeyspace(keyspace, namespace);
+  for (const { keyspace, namespace } of tenants) await untilKeyspaceReady(keyspace, namespace);
+  return tenants;
+}
+
+/** Each certificate asks for each keyspace, by the host name that selects it. */
+async function checkIsolation(
+  tenants: readonly Tenant[],
+  address: { readonly host: string; readonly port: number },
+): Promise<void> {
+  for (const reader of tenants) {
+    const secret = await readSecret(`${reader.keyspace}-etcd`, reader.namespace);
+    const { 'ca.crt': ca = '', 'tls.crt': cert = '', 'tls.key': key = '' } = secret;
+    for (const owner of tenants) {
+      const name = `${storedNameOf(owner)}-etcd.${NAMESPACE}.svc`;
+      const count = countEtcdKeys({ ...address, ca }, { name, cert, key });
+      if (owner === reader) assert.ok((await count) > 0, name);
+      else await assert.rejects(count, /permission denied/, `${reader.keyspace} reads ${name}`);
+    }
+  }
+}
+
+function storedNameOf({ keyspace, namespace }: Tenant): string {
+  return namespace === NAMESPACE ? keyspace : `${namespace.length}ns-${namespace}-${keyspace}`;
+}
+
+async function readBusiestStore(): Promise<Store> {
+  const stores: readonly Store[] = JSON.parse(await mkv('stores', '--output=json'));
+  return must(stores.toSorted((a, b) => b.leaders - a.leaders)[0], 'The cluster has a store');
+}
+
+/** Kills the process first, so that it hands over no leadership. */
+async function killPod({ name }: Store): Promise<void> {
+  const find = async () => (await dataPods()).find(({ metadata }) => metadata.name === name);
+  const { metadata, spec, status } = must(await find(), `${name} exists`);
+  const container = must(status.containerStatuses?.[0]?.containerID, `${name} runs`);
+  await killProgram(must(spec.nodeName, `${name} has a machine`), container);
+  await kubectl('delete', 'pod', name, '-n', NAMESPACE);
+  await until({ what: `${name} is replaced`, ...WAIT }, async () => {
+    const pod = await find();
+    return pod !== undefined && pod.metadata.uid !== metadata.uid && isReady(pod) ? '' : 'its pod';
+  });
+  await untilWhole(WAIT.withinMs);
+}
+
+/** Resolves with the milliseconds until all shards have three other voters. */
+async function loseVolume(): Promise<number> {
+  const lost = await readBusiestStore();
+  await destroyWithVolume(lost.name);
+  const tookMs = await until({ what: 'all replicas are replaced', ...WAIT }, async () => {
+    const shards: readonly Shard[] = JSON.parse(await mkv('shards', '--output=json'));
+    const thin = shards.filter(({ replicas }) => {
+      const voters = replicas.filter(
+        ({ role, storeId }) => role === 'voter' && storeId !== lost.id,
+      );
+      return voters.length !== 3;
+    });
+    return thin.map(({ id }) => `shard ${id}`).join(', ');
+  });
+  await untilWhole(WAIT.withinMs);
+  return tookMs;
+}
+
+async function reportUsage(context: TestContext): Promise<void> {
+  const names = (await dataPods()).map(({ metadata }) => metadata.name);
+  const lines = names.map(async (name) => {
+    const before = await readUsage(name);
+    await pause(MEASURE_MS);
+    const { at, cpuMs, peakKiB, residentKiB } = await readUsage(name);
+    const cores = ((cpuMs - before.cpuMs) / (at - before.at)).toFixed(2);
+    const memory = `${Math.round(residentKiB / 1024)} MiB, at most ${Math.round(peakKiB / 1024)}`;
+    return `${name}: ${cores} cores, ${seconds(cpuMs)} of CPU since its start, ${memory}`;
+  });
+  for (const line of await Promise.all(lines)) context.diagnostic(line);
+}
+
+/** The node is process 1 of its pod. */
+async function readUsage(
+  pod: string,
+): Promise<Record<'at' | 'cpuMs' | 'peakKiB' | 'residentKiB', number>> {
+  const files = ['/proc/1/stat', '/proc/1/status'];
+  const text = await kubectl('exec', '-n', NAMESPACE, pod, '--', 'cat', ...files);
+  const [userTicks, systemTicks] = text.slice(text.indexOf(')')).split(' ').slice(12, 14);
+  return {
+    at: performance.now(),
+    cpuMs: 10 * (Number(userTicks) + Number(systemTicks)),
+    peakKiB: Number(/^VmHWM:\s+(\d+)/m.exec(text)?.[1]),
+    residentKiB: Number(/^VmRSS:\s+(\d+)/m.exec(text)?.[1]),
+  };
+}
+
+/** Reports the sums, because the details of twenty loads would fill the screen. */
+async function finishLoads(
+  context: TestContext,
+  planes: readonly HostedControlPlane[],
+): Promise<void> {
+  const reports = await Promise.all(planes.map((one) => one.finishLoad({ diagnostic: () => {} })));
+  const sumOf = (field: 'acknowledged' | 'events' | 'failures'): number =>
+    reports.reduce((sum, report) => sum + report[field], 0);
+  const longestMs = Math.max(...reports.map(({ longestOutageMs }) => longestOutageMs));
+  context.diagnostic(`checked: ${sumOf('acknowledged')} writes, ${sumOf('events')} events`);
+  context.diagnostic(
+    `failed requests: ${sumOf('failures')}, longest outage: ${seconds(longestMs)}`,
+  );
+}
+
+async function inBatches<Item, Result>(
+  items: readonly Item[],
+  start: (item: Item) => Promise<Result>,
+): Promise<readonly Result[]> {
+  const results: Result[] = [];
+  for (let first = 0; first < items.length; first += STARTING_MAX) {
+    results.push(...(await Promise.all(items.slice(first, first + STARTING_MAX).map(start))));
+  }
+  return results;
+}
