@@ -166,6 +166,42 @@ test('a node that has not seen AuthEnable serves no anonymous call', async () =>
   }
 });
 
+test('an anonymous client cannot compact, use a lease, or open a stream', async () => {
+  const { keyspace, owner } = await startTenant();
+  const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive } = Lease.methods;
+  const anonymous = { failure: 'userEmpty' };
+  const { ID } = await call(leaseGrant, { TTL: 600 }, owner);
+  await assert.rejects(call(compact, { revision: 1 }, { keyspace }), anonymous);
+  await assert.rejects(call(txn, {}, { keyspace }), anonymous);
+  for (const lease of [{ ID }, { ID: ID + 1n }]) {
+    await assert.rejects(call(leaseRevoke, lease, { keyspace }), anonymous);
+    await assert.rejects(call(leaseTimeToLive, lease, { keyspace }), anonymous);
+    const renewals = stream(leaseKeepAlive, { keyspace });
+    renewals.send(lease);
+    await assert.rejects(cluster.settle(renewals.ended), anonymous);
+  }
+  const snapshot = stream(Maintenance.methods.snapshot, { keyspace });
+  snapshot.send({});
+  await assert.rejects(cluster.settle(snapshot.ended), anonymous);
+  const { responses, abort } = await watch(ALL, { keyspace });
+  assert.match(responses[0]?.cancelReason ?? '', /user name is empty/);
+  abort();
+});
+
+test('a token is worth nothing if it is altered, or for a new user of the same name', async () => {
+  const { keyspace, owner, alice, logIn } = await startTenant();
+  const invalid = { failure: 'invalidToken' };
+  const [kind, name, user, signature] = (alice.token ?? '').split('.');
+  for (const rest of [`${btoa('root').replaceAll('=', '')}.${signature}`, `${user}.`, '.', '']) {
+    const token = `${kind}.${name}.${rest}`;
+    await assert.rejects(call(range, key('a/1'), { keyspace, token }), invalid);
+  }
+  await call(auth.userDelete, { name: 'alice' }, owner);
+  await withHash(auth.userAdd, { name: 'alice', password: 'secret' }, owner);
+  await assert.rejects(call(auth.userGet, { name: 'alice' }, alice), invalid);
+  await call(auth.userGet, { name: 'alice' }, await logIn('alice', 'secret'));
+});
+
 test('a token is worth nothing in another keyspace, or in a successor', async () => {
   const [first, second] = [await startTenant(), await startTenant()];
   const invalid = { failure: 'invalidToken' };
@@ -210,6 +246,10 @@ test("a lease with another user's keys cannot be used, ended or listed", async (
   await call(put, { ...key('secret'), lease: ID }, owner);
 
   await assert.rejects(call(put, { ...key('a/2'), lease: ID }, alice), DENIED);
+  const attach = { request: { case: 'requestPut', value: { ...key('a/2'), lease: ID } } } as const;
+  const nested = { case: 'requestTxn', value: TxnRequest.encode({ success: [attach] }) } as const;
+  for (const one of [attach, { request: nested }])
+    await assert.rejects(call(txn, { success: [one] }, alice), DENIED);
   await assert.rejects(call(leaseRevoke, { ID }, alice), DENIED);
   await assert.rejects(call(leaseTimeToLive, { ID, keys: true }, alice), DENIED);
   await assert.rejects(call(leaseLeases, {}, alice), DENIED);
@@ -267,6 +307,29 @@ test('a watch gets no event that follows the revocation of its permission', asyn
   }
 });
 
+test('the permission for one key covers no range that starts there', async () => {
+  const { alice, grant } = await startTenant();
+  await grant(READWRITE, key('one'));
+  const exact = await watch(key('one'), alice);
+  assert.equal(exact.responses[0]?.canceled, false);
+  exact.abort();
+  for (const keys of [{ ...key('one'), rangeEnd: Uint8Array.of(0) }, prefix('one'), ALL]) {
+    await assert.rejects(call(range, keys, alice), DENIED);
+    await assert.rejects(call(deleteRange, keys, alice), DENIED);
+    const { responses, abort } = await watch(keys, alice);
+    assert.match(responses[0]?.cancelReason ?? '', /permission denied/);
+    abort();
+  }
+});
+
+test('a missing or empty permission cannot be granted', async () => {
+  const { owner, grant } = await startTenant();
+  const missing = call(auth.roleGrantPermission, { name: 'app' }, owner);
+  await assert.rejects(missing, { failure: 'permissionNotGiven' });
+  for (const keys of [key(''), { ...key('b'), rangeEnd: utf8('a') }])
+    await assert.rejects(grant(READ, keys), { failure: 'invalidAuthManagement' });
+});
+
 test('only root manages users, and a user sees only its own roles', async () => {
   const { alice, owner, logIn } = await startTenant();
   await assert.rejects(call(auth.userGrantRole, { user: 'alice', role: 'root' }, alice), DENIED);
@@ -313,6 +376,13 @@ test('a user without a password cannot log in, even after it is given one', asyn
   await withHash(auth.userChangePassword, { name: 'bob', password: 'secret' }, owner);
   for (const password of ['', 'secret'])
     await assert.rejects(logIn('bob', password), { failure: 'noPasswordUser' });
+});
+
+test('as in etcd, a password has no minimum length', async () => {
+  const { owner, logIn } = await startTenant();
+  await withHash(auth.userAdd, { name: 'bob', password: 'x' }, owner);
+  await logIn('bob', 'x');
+  await assert.rejects(logIn('bob', ''), { failure: 'authFailed' });
 });
 
 test('users count against the quota and their own limit, which never block a revocation', async () => {

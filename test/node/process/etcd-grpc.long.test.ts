@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { writeFile } from 'node:fs/promises';
+import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import { request } from 'node:https';
 import { join } from 'node:path';
@@ -61,6 +61,7 @@ const started = await nodes.start(
   0,
   ...['--tls-dir', nodeTls, '--auth', '--create-default-keyspace', '--value-bytes-max', '1KiB'],
   ...['--etcd-listen', `127.0.0.1:${openPort}`, '--etcd-listen', `127.0.0.1:${boundPort}=b`],
+  ...['--log-level', 'debug'],
 );
 await eventually('the node is ready', async () => (await https('/readyz')).status === 200);
 for (const name of ['a', 'b']) await https('/v1/keyspaces', { body: JSON.stringify({ name }) });
@@ -405,6 +406,64 @@ test("a keyspace's root has no rights on anything else", async () => {
   const peer = open(put, '/matrixkv.v1.Peer/Exchange');
   peer.stream.end({});
   assert.match((await peer.ended).details, /Only nodes of the cluster may call the peer service/);
+});
+
+test("the gateway lends no identity, and only a keyspace's authority names its users", async () => {
+  const { issue, headers, owner } = await addTenant('names');
+  await owner.call(Auth.methods.userAdd, { name: 'guest', password: 'secret' });
+  const login = { name: 'guest', password: 'secret' };
+  const { token } = await dial({ headers }).call(Auth.methods.authenticate, login);
+  const root = await issue('root');
+  const ofCluster = await authority.issue('matrixkv://process-test/user/bob', {
+    commonName: 'root',
+  });
+  for (const port of [clientPort, openPort]) {
+    const statusOf = async (files: object, more = {}) => {
+      const target = { host: '127.0.0.1', port, path: '/v3/auth/user/list', method: 'POST' };
+      const options = { ...files, ...target, ca: authority.cert, agent: false };
+      const sent = request({ ...options, headers: { ...headers, ...more } });
+      const [response] = await once(sent.end('{}'), 'response');
+      await text(response);
+      return response.statusCode;
+    };
+    assert.equal(await statusOf(root), 200);
+    assert.equal(await statusOf({}), 401);
+    assert.equal(await statusOf(ofCluster), 403);
+    // As in etcd, a token takes precedence over the common name.
+    assert.equal(await statusOf(root, { authorization: token }), 403);
+  }
+});
+
+test('no password or token reaches the log or the disk', async () => {
+  const { headers, owner } = await addTenant('quiet');
+  const { userAdd, userChangePassword, authenticate } = Auth.methods;
+  const [first, password, wrong] = ['first-s3cret', 'second-s3cret', 'wrong-s3cret'];
+  const name = 'quiet-user';
+  await owner.call(userAdd, { name, password: first });
+  await owner.call(userChangePassword, { name, password });
+  const { token } = await dial({ headers }).call(authenticate, { name, password });
+  for (const login of [
+    { name, password: wrong },
+    { name: 'matrixkv-keyspace', password: `quiet:${name}:${wrong}` },
+  ]) {
+    const { details } = await dial({ headers }).begin(authenticate, login).ended;
+    assert.match(details, /authentication failed/);
+  }
+  const who = { key: utf8('who') };
+  assert.deepEqual(await dial({ headers: { token } }).begin(range, who).ended, DENIED);
+  const altered = dial({ headers: { token: `${token}x` } });
+  assert.deepEqual(await altered.begin(range, who).ended, BAD_TOKEN);
+  // The log keeps its order, so the earlier lines have arrived with this one.
+  await mkv('user', 'add', 'end-of-quiet');
+  await eventually('the log is complete', () => nodes.output(0).includes('end-of-quiet'));
+
+  const db = join(nodes.dataDirectory(0), 'db');
+  const files = (await readdir(db)).filter((file) => file.startsWith('RAFTLOG-'));
+  const wal = Buffer.concat(await Promise.all(files.map((file) => readFile(join(db, file)))));
+  assert.ok(wal.includes(name));
+  for (const secret of [first, password, wrong, token]) {
+    assert.ok(!nodes.output(0).includes(secret) && !wal.includes(secret), secret);
+  }
 });
 
 test('an API token over plain text is rejected, even without --auth', () => {
