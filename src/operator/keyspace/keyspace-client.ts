@@ -18,13 +18,13 @@ export interface KeyspaceTarget {
 }
 
 export async function readStored(target: KeyspaceTarget): Promise<Stored> {
-  const { database, node } = target;
-  const path = `/v1/keyspaces/${target.keyspace}`;
-  const [keyspace, users] = await Promise.all([
-    database.request(node, { method: 'GET', path }).then(readKeyspaceStatus, ignoreNotFound),
-    readUsers(target),
-  ]);
+  const [keyspace, users] = await Promise.all([readKeyspace(target), readUsers(target)]);
   return { keyspace, users };
+}
+
+export function readKeyspace(target: KeyspaceTarget): Promise<Stored['keyspace']> {
+  const call = { method: 'GET', path: `/v1/keyspaces/${target.keyspace}` } as const;
+  return target.database.request(target.node, call).then(readKeyspaceStatus, ignoreNotFound);
 }
 
 export async function readUsers(target: KeyspaceTarget): Promise<Stored['users']> {
@@ -80,8 +80,11 @@ export async function grantUser(
 
 /** An unavailable keyspace delays only the removal of its authority, which therefore comes last. */
 export async function revokeUsers(target: KeyspaceTarget, users: readonly string[]): Promise<void> {
-  if (users.length > 0 && crossNamespaceKeyOf(target.keyspace) !== undefined)
+  if (users.length > 0 && crossNamespaceKeyOf(target.keyspace) !== undefined) {
+    // A tenant can fill the access policy, and this makes room for the marker.
+    for (const user of users) await deleteFromPolicy(target, `roles/${user}`);
     await createUser(target, markerUserOf(target.keyspace));
+  }
   for (const user of users.filter((one) => !isAuthorityUser(one))) await deleteUser(target, user);
   for (const user of users.filter(isAuthorityUser)) {
     await configureKeyspace(target, { clientAuthorities: '' }).catch(ignoreNotFound);
@@ -96,10 +99,13 @@ export async function closeKeyspace(target: KeyspaceTarget): Promise<void> {
 }
 
 /** The user is deleted last, because a later reconcile finds unfinished work by it. */
-export async function deleteUser({ database, node }: KeyspaceTarget, user: string): Promise<void> {
-  for (const path of [`/v1/auth/roles/${user}`, `/v1/auth/users/${user}`]) {
-    await database.request(node, { method: 'DELETE', path }).catch(ignoreNotFound);
-  }
+export async function deleteUser(target: KeyspaceTarget, user: string): Promise<void> {
+  for (const item of [`roles/${user}`, `users/${user}`]) await deleteFromPolicy(target, item);
+}
+
+async function deleteFromPolicy({ database, node }: KeyspaceTarget, item: string): Promise<void> {
+  const path = `/v1/auth/${item}`;
+  await database.request(node, { method: 'DELETE', path }).catch(ignoreNotFound);
 }
 
 function ignoreNotFound(error: unknown): undefined {

@@ -71,7 +71,7 @@ export class KeyspaceOperator {
 
   /** For a node that has just responded to the reconcile of its cluster. */
   checkCluster(cluster: ObjectKey, node: NodeEndpoint): void {
-    this.#revoker.check(cluster, node);
+    void this.#revoker.check(cluster, node);
     void this.#checkFullness(cluster, node);
   }
 

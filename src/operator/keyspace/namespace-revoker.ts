@@ -1,10 +1,11 @@
-// Ends the access of namespaces that a cluster no longer allows. It starts from the cluster's
-// users, because a tenant can remove its resources and their finalizers (ADR 0077).
+// Ends the access of namespaces that a cluster no longer allows, and lowers the quotas of the
+// others to their caps. It starts from the cluster's users, because a tenant can block or remove
+// its resources and their finalizers (ADR 0077).
 
 import { type Clock, sleep } from '../../lib/kernel/clock.ts';
 import { KEYSPACE_AUTH_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
-import { findAllowed } from '../cluster/allowed-namespaces.ts';
+import { allowedNamespacesOf, findAllowed } from '../cluster/allowed-namespaces.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
@@ -13,8 +14,11 @@ import { formatKey } from '../kube/object-key.ts';
 import { deleteIssuerObjects } from './issuer-objects.ts';
 import {
   closeKeyspace,
+  configureKeyspace,
   deleteUser,
+  type KeyspaceTarget,
   readAllUsers,
+  readKeyspace,
   readUsers,
   revokeUsers,
 } from './keyspace-client.ts';
@@ -31,6 +35,13 @@ export interface NamespaceRevokerOptions {
   readonly untilReconciled: (key: ObjectKey) => Promise<unknown>;
 }
 
+interface Run {
+  readonly key: ObjectKey;
+  readonly node: NodeEndpoint;
+  /** Those that the operator's users name. */
+  readonly keyspaces: readonly string[];
+}
+
 /** Until every node knows of a revocation, a certificate can still enable etcd's authentication. */
 const PROPAGATION_MS = 5_000;
 
@@ -38,19 +49,22 @@ export class NamespaceRevoker {
   readonly #options: NamespaceRevokerOptions;
   /** By cluster. */
   readonly #runs = new Map<string, Promise<void>>();
+  /** By cluster and keyspace, the cap that holds, because a request wakes a keyspace. */
+  readonly #caps = new Map<string, ReadonlyMap<string, number>>();
   readonly #closing = new AbortController();
 
   constructor(options: NamespaceRevokerOptions) {
     this.#options = options;
   }
 
-  /** The next call finishes what has failed. */
-  check(cluster: ObjectKey, node: NodeEndpoint): void {
+  /** Never rejects. The next call finishes what has failed. */
+  async check(cluster: ObjectKey, node: NodeEndpoint): Promise<void> {
     const id = formatKey(cluster);
     if (this.#runs.has(id) || this.#closing.signal.aborted) return;
     const run = this.#run(cluster, node).catch((error) => this.#warn({ cluster: id }, error));
     this.#runs.set(id, run);
-    void run.then(() => this.#runs.delete(id));
+    await run;
+    this.#runs.delete(id);
   }
 
   async close(): Promise<void> {
@@ -59,10 +73,15 @@ export class NamespaceRevoker {
   }
 
   async #run(key: ObjectKey, node: NodeEndpoint): Promise<void> {
-    const { clock, database, kube, observer, untilReconciled } = this.#options;
     if ((await this.#readManaged(key)) === undefined) return;
-    const users = await readAllUsers({ database, node });
+    const users = await readAllUsers({ database: this.#options.database, node });
     const keyspaces = [...new Set(users.flatMap(({ name }) => keyspaceOfUser(name) ?? []))];
+    await this.#revoke({ key, node, keyspaces });
+    await this.#lowerQuotas({ key, node, keyspaces });
+  }
+
+  async #revoke({ key, node, keyspaces }: Run): Promise<void> {
+    const { clock, database, kube, observer, untilReconciled } = this.#options;
     const revoked = await this.#forDisallowed({ key, keyspaces }, async ({ keyspace, owner }) => {
       // It may have seen the namespace as allowed, and would grant access again.
       await untilReconciled(owner);
@@ -82,9 +101,35 @@ export class NamespaceRevoker {
     });
   }
 
+  async #lowerQuotas({ key, node, keyspaces }: Run): Promise<void> {
+    const id = formatKey(key);
+    const caps = new Map<string, number>();
+    const cluster = await this.#readManaged(key);
+    if (cluster === undefined) return;
+    const allowed = new Map(allowedNamespacesOf(cluster).map((one) => [one.name, one]));
+    for (const keyspace of keyspaces) {
+      const owner = crossNamespaceKeyOf(keyspace);
+      const cap = allowed.get(owner?.namespace ?? '')?.quotaBytesMax ?? Infinity;
+      if (owner === undefined || cap === Infinity || this.#closing.signal.aborted) continue;
+      try {
+        if (this.#caps.get(id)?.get(keyspace) !== cap) {
+          // It may have seen a higher cap.
+          await this.#options.untilReconciled(owner);
+          await lowerQuota({ database: this.#options.database, node, keyspace }, cap);
+        }
+        caps.set(keyspace, cap);
+      } catch (error) {
+        const fields = { cluster: id, keyspace, error: describeFailure(error) };
+        this.#options.observer.log.warn(fields, 'Cannot lower a quota to its cap; retrying');
+      }
+    }
+    if (caps.size > 0) this.#caps.set(id, caps);
+    else this.#caps.delete(id);
+  }
+
   /** Returns the keyspaces for which the step has succeeded. One failure stops no other. */
   async #forDisallowed(
-    { key, keyspaces }: { readonly key: ObjectKey; readonly keyspaces: readonly string[] },
+    { key, keyspaces }: Omit<Run, 'node'>,
     step: (found: {
       keyspace: string;
       owner: ObjectKey;
@@ -119,4 +164,9 @@ export class NamespaceRevoker {
       'Cannot revoke the access of namespaces that are no longer allowed; retrying',
     );
   }
+}
+
+async function lowerQuota(target: KeyspaceTarget, cap: number): Promise<void> {
+  const quotaBytes = (await readKeyspace(target))?.quotaBytes ?? 0;
+  if (quotaBytes > cap) await configureKeyspace(target, { quotaBytes: cap });
 }
