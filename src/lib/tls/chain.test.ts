@@ -25,6 +25,12 @@ test('chainIn() explains why files are unusable', async () => {
   }
 });
 
+test('chainIn() rejects files whose signatures would take long to check', () => {
+  assert.match(String(chainIn({ ...good, ca: authority.cert.repeat(200) })), /more than 64 KiB/);
+  const cert = good.cert + authority.cert.repeat(200);
+  assert.match(String(chainIn({ ...good, cert })), /more than 64 KiB/);
+});
+
 test('chainIn() accepts an intermediate authority in ca.crt, but not its sibling', async () => {
   const root = await TestAuthority.inHierarchy('root');
   const team = await TestAuthority.inHierarchy('team', { parent: root });

@@ -8,6 +8,9 @@ import { alternativeNames } from './identity.ts';
 import type { KeyPair } from './issue.ts';
 import { certificatesIn, isSignedBy } from './pem.ts';
 
+/** The check is quadratic, and a tenant can fill its own Secret with certificates. */
+const CERTIFICATES_LENGTH_MAX = 64 * 1_024;
+
 /** A trust anchor: a root or an intermediate. Times are milliseconds since 1970. */
 export interface Authority {
   readonly fingerprint: string;
@@ -41,6 +44,9 @@ export function signingAuthorityOf({ cert, key }: KeyPair): Authority | undefine
 
 /** Returns the chain, or the end of a sentence about the files that says why they have none. */
 export function chainIn({ cert, key, ca }: TlsFiles): Chain | string {
+  if (cert.length + ca.length > CERTIFICATES_LENGTH_MAX) {
+    return 'has more than 64 KiB of certificates';
+  }
   const chain = certificatesIn(cert);
   const [own] = chain;
   if (own === undefined || !hasKey(own, key)) return 'has no certificate with a matching key';
