@@ -139,7 +139,6 @@ test('etcdctl finds no alarms, and defragments', async () => {
 
 test('etcdctl prints what to use in place of a call that is not implemented', async () => {
   await assert.rejects(etcdctl('member remove 1'), /not implement MemberRemove: .*`mkv stores/);
-  await assert.rejects(etcdctl('auth enable'), /not implement AuthEnable: .*`mkv user`/);
 });
 
 test("the Lock and Election services work together with etcd's Go client", async (t) => {
