@@ -40,7 +40,16 @@ export function run(
   return stdout;
 }
 
-export function makeBase(root: string, { nodeProgram }: { readonly nodeProgram: string }): void {
+export interface Base {
+  readonly nodeProgram: string;
+  /** For another architecture than the machine's: makes `apt-get` choose its packages. */
+  readonly aptOptions?: readonly string[];
+  /** For another architecture than the machine's: a busybox that runs here, to list the applets. */
+  readonly busybox?: string;
+}
+
+export function makeBase(root: string, base: Base): void {
+  const { nodeProgram, aptOptions = [], busybox = 'bin/busybox' } = base;
   rmSync(root, { recursive: true, force: true });
   const archives = `${root}.packages`;
   rmSync(archives, { recursive: true, force: true });
@@ -49,7 +58,7 @@ export function makeBase(root: string, { nodeProgram }: { readonly nodeProgram: 
   for (const directory of [archives, status, join(root, 'usr/local/bin')]) {
     mkdirSync(directory, { recursive: true });
   }
-  run('apt-get', ['download', '-qq', ...PACKAGES], { directory: archives });
+  run('apt-get', [...aptOptions, 'download', '-qq', ...PACKAGES], { directory: archives });
   for (const name of readdirSync(archives)) {
     run('dpkg-deb', ['--extract', name, root], { directory: archives });
     const control = run('dpkg-deb', ['--field', name], { directory: archives });
@@ -64,16 +73,16 @@ export function makeBase(root: string, { nodeProgram }: { readonly nodeProgram: 
   const shared = join(root, 'tmp');
   mkdirSync(shared, { recursive: true });
   chmodSync(shared, 0o1777);
-  linkShell(root);
+  linkShell(root, busybox);
   const node = join(root, 'usr/local/bin/node');
   copyFileSync(nodeProgram, node);
-  // Debug symbols make up a fifth of the binary. They stay if binutils is not installed.
+  // Debug symbols make up a fifth of the binary. They stay without binutils for its architecture.
   spawnSync('strip', [node], { stdio: 'ignore' });
 }
 
 /** Links every busybox applet. busybox selects the applet by the name it is called with. */
-function linkShell(root: string): void {
-  const names = run('bin/busybox', ['--list'], { directory: root }).trim().split('\n');
+function linkShell(root: string, busybox: string): void {
+  const names = run(busybox, ['--list'], { directory: root }).trim().split('\n');
   for (const name of names) {
     const link = join(root, 'usr/bin', name);
     if (!existsSync(link) && name !== 'busybox') symlinkSync('/bin/busybox', link);

@@ -3,7 +3,8 @@
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { run } from '../build-image-base.ts';
-import { ARTIFACTS, CHECKSUMS, VERSION } from './artifacts.ts';
+import { ARTIFACTS, type Architecture, CHECKSUMS, SBOMS, VERSION } from './artifacts.ts';
+import { addArchitectures } from './image-index.ts';
 import { renderInstallManifest } from './install-manifest.ts';
 
 export interface Build {
@@ -33,7 +34,8 @@ export function buildArtifacts(build: Build): void {
     [ARTIFACTS.manual, packManual],
     [ARTIFACTS.package, packPackage],
     [ARTIFACTS.image, buildImage],
-    [ARTIFACTS.sbom, writeSbom],
+    [SBOMS.amd64, () => writeSbom(build, 'amd64')],
+    [SBOMS.arm64, () => writeSbom(build, 'arm64')],
     [CHECKSUMS, writeChecksums],
   ] as const) {
     console.log(`Building ${file}`);
@@ -80,14 +82,25 @@ function buildImage({ source, output, imageRepository, programs }: Build): void 
   const saved = join(source, 'image.tar');
   run('npm', ['run', 'image', '--', image], { directory: source });
   run('docker', ['save', '--output', saved, image], { directory: source });
-  const copy = ['copy', `docker-archive:${saved}`, `oci-archive:${ARTIFACTS.image}:${image}`];
+  const layout = join(source, 'image.oci');
+  const copy = ['copy', `docker-archive:${saved}`, `oci:${layout}:${image}`];
   // A local build has no signature to verify.
   run(programs.skopeo, ['--insecure-policy', ...copy], { directory: output });
+  addArchitectures(layout);
+  const contents = ['oci-layout', 'index.json', 'blobs'];
+  const options = ['--create', '--owner=0', '--group=0', '--file', join(output, ARTIFACTS.image)];
+  run('tar', [...options, ...contents], { directory: layout });
 }
 
 /** The image contains the npm package's code and dependencies, so one list covers both. */
-function writeSbom({ output, imageRepository, programs }: Build): void {
-  const scan = ['scan', `oci-archive:${ARTIFACTS.image}`, `--output=spdx-json=${ARTIFACTS.sbom}`];
+function writeSbom(build: Build, architecture: Architecture): void {
+  const { source, output, imageRepository, programs } = build;
+  // Syft scans one architecture at a time.
+  const single = join(source, `image.${architecture}`);
+  const copy = ['copy', '--preserve-digests', `oci-archive:${ARTIFACTS.image}`, `oci:${single}`];
+  const choice = ['--insecure-policy', '--override-arch', architecture];
+  run(programs.skopeo, [...choice, ...copy], { directory: output });
+  const scan = ['scan', `oci-dir:${single}`, `--output=spdx-json=${SBOMS[architecture]}`];
   const subject = ['--source-name', imageRepository, '--source-version', VERSION];
   // Syft would list the test manifests of dependencies, and BusyBox's gzip, as packages.
   const ignored = ['benchmarks/**', 'test/fixtures/**', 'bin/gzip'];

@@ -30,7 +30,7 @@ export REGISTRY_AUTH_FILE=$login/auth.json HELM_REGISTRY_CONFIG=$login/helm.json
 skopeo login --username "$REGISTRY_USERNAME" --password-stdin "$registry" <<<"$REGISTRY_PASSWORD"
 
 # These steps can be repeated, so a failed run can be retried.
-skopeo --insecure-policy copy --preserve-digests "oci-archive:$archive" "docker://$image"
+skopeo --insecure-policy copy --all --preserve-digests "oci-archive:$archive" "docker://$image"
 if [ -n "${CHART_PATH:-}" ]; then
   helm registry login --username "$REGISTRY_USERNAME" --password-stdin "$registry" <<<"$REGISTRY_PASSWORD"
   helm push "matrixkv-operator-$version.tgz" "oci://$registry/$CHART_PATH"
