@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 
 export const SCENARIOS = {
   install: 'the chart installs, and a new cluster with TLS becomes ready',
+  'get-started': 'the first page for hosts runs two control planes, and restores one',
   'off-volume': 'a cluster that runs outside its volumes is reported and moved onto them',
   'storage-class': 'a mistyped StorageClass is corrected, and data moves to other volumes',
   drain: 'drains cost no quorum even without the operator, and end on a Node with two data pods',
