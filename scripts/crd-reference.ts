@@ -84,7 +84,7 @@ ${specTable(data)}
 
 ## Status
 
-The condition reasons are listed under [Troubleshooting](../operate/kubernetes.md#troubleshooting).
+The condition reasons are listed in [their own reference](operator.md#reasons-of-a-cluster).
 
 ${statusTable(below('status.'))}
 
