@@ -84,7 +84,7 @@ monitoring:
   prometheusRule: Auto
   # Labels for all alerts, such as {team: storage}.
   alertLabels: {}
-  # Disables or labels single alerts, by their names in docs/operate/monitoring.md. For example:
+  # Disables or labels single alerts, by their names in docs/reference/alerts.md. For example:
   # {MatrixKVHotShard: {enabled: false}, MatrixKVBackupStale: {labels: {severity: critical}}}
   alerts: {}
   # The labels by which your Prometheus selects the PodMonitors and the PrometheusRule. kube-prometheus-stack

@@ -31,7 +31,7 @@ test('every alert refers to a complete section of the runbook', () => {
 });
 
 test('the manual lists every rule with its severity and delay', () => {
-  const rows = readPage('docs/operate/monitoring.md').matchAll(
+  const rows = readPage('docs/reference/alerts.md').matchAll(
     /^\| \[(MatrixKV\w+)\]\S+ \| (\w+) \|.+\| ?(\w*) \|$/gm,
   );
   assert.deepEqual(
