@@ -18,6 +18,7 @@ import { collectBundle, describeFailures } from './collect-bundle.ts';
 type DebugContext = CommandContext & { readonly version: string };
 
 const FOLDER = 'matrixkv-debug';
+const TAR_RECORD_BYTES = 10_240;
 const HELP = `
 The archive has no keys, values, tokens or private keys. It names nodes, addresses and keyspaces.
 If the cluster has no quorum, list every node in --endpoint.
@@ -54,7 +55,8 @@ async function runBundle(
     { name: 'mkv.txt', data: `mkv ${version}\n` },
     { name: 'errors.txt', data: describeFailures(bundle) },
   ].map(({ name, data }) => ({ name: `${FOLDER}/${name}`, data }));
-  const archive = gzipSync(createTar(files));
+  // A tar ends with two empty blocks, but nanotar only pads it to a whole record. So add a record.
+  const archive = gzipSync(Buffer.concat([createTar(files), Buffer.alloc(TAR_RECORD_BYTES)]));
   if (file === '-') terminal.out(archive);
   else {
     await writeFile(file, archive, { flag: 'wx', mode: 0o600 }).catch(
