@@ -28,6 +28,7 @@ import { addLocalCommand } from './local/local-command.ts';
 import { addLockCommand } from './lock/lock-command.ts';
 import { requireText } from './text-arguments.ts';
 import { addTransferCommands } from './transfer/transfer-commands.ts';
+import { withHint } from './usage-hints.ts';
 import { addVerifyCommand } from './verify/verify-command.ts';
 import { addWatchCommand } from './watch/watch-command.ts';
 
@@ -76,7 +77,7 @@ export async function runProgram(
 }
 
 function createProgram(argv: readonly string[], { version, ...context }: ProgramOptions): Command {
-  const program = new Command('mkv')
+  const program: Command = new Command('mkv')
     .description('MatrixKV: a distributed, strongly consistent key-value store')
     .version(version, '-V, --version', 'print the version')
     .helpOption('-h, --help', 'print help')
@@ -86,7 +87,7 @@ function createProgram(argv: readonly string[], { version, ...context }: Program
     .configureOutput({
       writeOut: (text) => context.terminal.out(text),
       writeErr: (text) => context.terminal.note(text.trimEnd()),
-      outputError: (text, write) => write(`${withoutTokens(text)}${hintFor(text)}`),
+      outputError: (text, write) => write(withoutTokens(withHint(text, program))),
     })
     .showHelpAfterError('Run with --help for usage.')
     .exitOverride();
@@ -116,21 +117,6 @@ function createProgram(argv: readonly string[], { version, ...context }: Program
   addCertsCommand(program, context);
   addRecoverCommand(program);
   return program;
-}
-
-/** Positional arguments that other tools take as named options, each with an example. */
-const POSITIONAL_EXAMPLES: ReadonlyMap<string, string> = new Map([
-  ['key', 'mkv get greeting, mkv set greeting hello'],
-  ['value', 'mkv set greeting hello'],
-  ['prefix', 'mkv scan user:'],
-  ['store', 'mkv stores drain node3'],
-]);
-
-function hintFor(error: string): string {
-  const name = /^error: unknown option '--([\w-]+)/.exec(error)?.[1] ?? '';
-  if (name === 'token') return '(Pass a token with --token-file or MKV_TOKEN)\n';
-  const example = POSITIONAL_EXAMPLES.get(name);
-  return example === undefined ? '' : `(The ${name} is a positional argument: ${example})\n`;
 }
 
 /** An error may quote an argument, and a user may have put an API token or a JWT there. */
