@@ -284,6 +284,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'client',
     'lib/kernel',
     'lib/api',
+    'node/config/config-options.ts',
     'node/features/etcd/etcd-limits.ts',
     'node/features/etcd/select-keyspace.ts',
     'node/server/routes/input/batch-json.ts',

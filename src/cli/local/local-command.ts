@@ -18,6 +18,7 @@ import { askControl } from './control-channel.ts';
 import { type ControlCommand, describeNode } from './control-requests.ts';
 import { DEFAULT_DIRECTORY } from './directory.ts';
 import { directoryFlag } from './messages.ts';
+import { variableWarnings } from './node-variables.ts';
 import { stopCluster } from './shutdown.ts';
 
 interface LocalOptions extends GlobalOptions {
@@ -98,6 +99,9 @@ The directory keeps the data and the options, so later starts need no options. -
 and --shard-capacity can change at any start. --nodes can only increase, and the added nodes only
 hold data. --reset deletes all data, allows any --nodes, and keeps the options that you do not specify.
 
+For other options of \`mkv server\`, set their variables, such as MATRIXKV_VALUE_BYTES_MAX=8MiB. They
+apply to all nodes, and the directory does not keep them.
+
 Examples:
   mkv local                              four nodes, HTTP on 8080 to 8083, etcd API also on 2379
   mkv local --shard-capacity 1KiB        watch shards split
@@ -112,7 +116,10 @@ Examples:
 If a node cannot become ready because most Prophet members are stopped, \`start\` still starts it,
 lists the missing members, and exits with code 0.`;
 
-async function startLocal(options: LocalOptions, { terminal }: CommandContext): Promise<void> {
+async function startLocal(
+  options: LocalOptions,
+  { terminal, environment }: CommandContext,
+): Promise<void> {
   if (options.tlsDir !== undefined) {
     throw new CliError(
       'usage',
@@ -121,6 +128,7 @@ async function startLocal(options: LocalOptions, { terminal }: CommandContext): 
   }
   // A stopped terminal or a full pipe must not stop the supervisor.
   terminal.neverBlock();
+  for (const warning of variableWarnings(environment)) terminal.note(warning);
   // Loaded on demand, so that other commands start faster.
   const { runLocal } = await import('./local-run.ts');
   const interrupts = listenForInterrupts(process, () => performance.now());

@@ -12,30 +12,10 @@ import { RUNTIME_FLAGS } from '../runtime-flags.ts';
 import { isFounder, type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
 import { dataDirectoryOf, logFileOf, tlsDirectoryOf } from './directory.ts';
 import { logSize, readExitMessage } from './exit-message.ts';
+import { nodeEnvironment } from './node-variables.ts';
 import { ETCD_PORT, type EtcdPort, LOCAL_HOST } from './ports.ts';
 
 const MAX_REPLICAS = 3;
-/** Short delays for demos: the replicas of a killed node are re-replicated within seconds. */
-const STORE_DOWN_AFTER = '10s';
-const PREPARE_AFTER = '10s';
-/** Node variables that are passed on, because `mkv local` has no option for them. */
-const SHARED_VARIABLES: readonly string[] = [
-  'MATRIXKV_HTTP_NAMES',
-  'MATRIXKV_INDEX_MEMORY',
-  'MATRIXKV_MERGE_AFTER',
-  'MATRIXKV_MERGE_PERCENT',
-  'MATRIXKV_SPLIT_LOAD',
-];
-/**
- * All nodes share a developer's disk, which may well be 90% full. They therefore get high
- * thresholds and no ballast.
- */
-const DISK_FLAGS = {
-  'disk-crowded-percent': '97',
-  'disk-full-percent': '98',
-  'disk-exhausted-percent': '99',
-  ballast: '0',
-};
 
 export interface NodeExit {
   readonly code: number | undefined;
@@ -54,7 +34,7 @@ export interface NodeProcessOptions {
   readonly program: string;
 }
 
-function nodeFlags({ cluster, node, directory, etcdPort }: NodeProcessOptions): string[] {
+export function nodeFlags({ cluster, node, directory, etcdPort }: NodeProcessOptions): string[] {
   const hasEtcdPort = typeof etcdPort === 'object' && etcdPort.node === node.name;
   const prophets = cluster.nodes.filter(isFounder);
   const members = prophets.map(({ name, peerPort }) => `${name}=${LOCAL_HOST}:${peerPort}`);
@@ -69,10 +49,7 @@ function nodeFlags({ cluster, node, directory, etcdPort }: NodeProcessOptions): 
     'initial-prophet': members.join(','),
     'max-replicas': String(Math.min(MAX_REPLICAS, cluster.nodes.length)),
     'shard-capacity': String(cluster.shardCapacityBytes),
-    'store-down-after': STORE_DOWN_AFTER,
-    'prepare-after': PREPARE_AFTER,
     'log-format': 'json',
-    ...DISK_FLAGS,
     ...(cluster.isTls === true && { 'tls-dir': tlsDirectoryOf(directory, node.name) }),
   };
   const pairs = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
@@ -97,7 +74,7 @@ export class NodeProcess {
       [...RUNTIME_FLAGS, ...PROGRAM_FLAGS, options.program, ...nodeFlags(options)],
       {
         stdio: ['pipe', log, log],
-        env: { ...withoutOwnVariables(process.env), ...compileCache() },
+        env: { ...nodeEnvironment(process.env), ...compileCache() },
       },
     );
     closeSync(log);
@@ -185,15 +162,6 @@ function openLog(path: string): number {
   } catch (error) {
     throw new CliError('failed', `Cannot write the log ${path}: ${messageOf(error)}`);
   }
-}
-
-/** Removes MATRIXKV_ variables, so that settings meant for another node do not affect these. */
-export function withoutOwnVariables(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
-  return Object.fromEntries(
-    Object.entries(environment).filter(
-      ([name]) => !name.startsWith('MATRIXKV_') || SHARED_VARIABLES.includes(name),
-    ),
-  );
 }
 
 /** Lets the nodes share this command's compile cache, if Node has one. */
