@@ -80,10 +80,9 @@ export async function endpointsOf(
   context: CommandContext,
 ): Promise<Endpoints> {
   const { environment } = context;
-  const named = options.endpoint ?? (environment['MKV_ENDPOINT'] || undefined);
   const tlsDirectory = options.tlsDir ?? (environment['MKV_TLS_DIR'] || undefined);
-  const isExplicit = named !== undefined;
-  const list = named ?? (await endpointsIn(DEFAULT_DIRECTORY))?.join() ?? DEFAULT_ENDPOINTS;
+  const isExplicit = options.endpoint !== undefined || Boolean(environment['MKV_ENDPOINT']);
+  const { list, origin } = await findEndpoints(options, environment);
   const endpoints =
     tlsDirectory === undefined
       ? parseEndpoints(list)
@@ -97,10 +96,22 @@ export async function endpointsOf(
     );
   }
   const directory = tlsDirectory ?? (await localTlsDirectoryFor(endpoints));
-  if (directory === undefined) return { endpoints, isExplicit, token };
+  if (directory === undefined) return { endpoints, origin, isExplicit, token };
   const ca = await findTrusted(directory);
   const keyPair = token === undefined ? await usableKeyPair(directory, context) : undefined;
-  return { endpoints, isExplicit, ca, keyPair, token, tlsDirectory: directory };
+  return { endpoints, origin, isExplicit, ca, keyPair, token, tlsDirectory: directory };
+}
+
+async function findEndpoints(
+  { endpoint }: GlobalOptions,
+  { MKV_ENDPOINT: variable, MATRIXKV_CLUSTER_ID: clusterId }: Environment,
+): Promise<{ readonly list: string; readonly origin: NonNullable<Target['origin']> }> {
+  if (endpoint !== undefined) return { list: endpoint, origin: 'given' };
+  if (variable) return { list: variable, origin: 'variable' };
+  const local = await endpointsIn(DEFAULT_DIRECTORY);
+  if (local !== undefined) return { list: local.join(), origin: 'local' };
+  // In a node's container, as with `kubectl exec`, the default address is that node's.
+  return { list: DEFAULT_ENDPOINTS, origin: clusterId ? 'given' : 'guessed' };
 }
 
 /** The certificates of the running local cluster are used only for that cluster's own addresses. */

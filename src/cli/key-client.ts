@@ -61,7 +61,7 @@ export async function withClient<Value>(
     });
     return await work(kv, { timeoutMs: Math.max(1, deadline - performance.now()) });
   } catch (error) {
-    throw withRemedy(error);
+    throw withRemedy(error, target);
   }
 }
 
@@ -83,11 +83,11 @@ const REMEDIES: Partial<Record<ErrorCode, string>> = {
   DISK_FULL: ' (DISK_FULL)',
 };
 
-function withRemedy(error: unknown): unknown {
+function withRemedy(error: unknown, target: Target): unknown {
   if (!(error instanceof MatrixError)) return error;
   const { code, text, outcome } = error;
   const isUnknown = CliError.from(error).exitCode === EXIT_CODES.outcomeUnknown;
-  const remedy = code === 'UNAVAILABLE' ? unreachableRemedy(text) : (REMEDIES[code] ?? '');
+  const remedy = code === 'UNAVAILABLE' ? unreachableRemedy(text, target) : (REMEDIES[code] ?? '');
   const parts = [text, isUnknown ? '. The write may still be applied' : '', remedy];
   return new MatrixError(code, parts.join(''), { cause: error, outcome });
 }

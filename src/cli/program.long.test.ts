@@ -403,9 +403,9 @@ test('a command tries the next node if one is unreachable, and retries a transie
   const result = await mkv(['-e', `${await findFreeAddress()},${endpoint}`, 'stores']);
   assert.equal(result.code, 0, result.notes);
   assert.equal(seen.length, 2);
-  const nobody = await mkv(['-e', '127.0.0.1:2', 'stores']);
+  const nobody = await mkv(['-e', await findFreeAddress(), 'stores']);
   assert.equal(nobody.code, 3);
-  assert.match(nobody.notes, /^mkv: No node is reachable at .*connection refused.*npm start/);
+  assert.match(nobody.notes, /^mkv: No node is reachable at .*connection refused.*is running/);
 });
 
 test('only a command that changes something reports an unknown outcome', async () => {

@@ -94,7 +94,7 @@ class Nodes {
       if (this.#clock.now() >= deadline) break;
     }
     const sent = failures.findLast(({ isSent }) => isSent)?.error;
-    if (sent === undefined) throw unreachableError(this.#target.endpoints, failures);
+    if (sent === undefined) throw unreachableError(this.#target, failures);
     // Every call may be repeated. A snapshot whose response was lost expires with its lease.
     throw new MatrixError('UNAVAILABLE', sent.text, { cause: sent });
   }

@@ -164,7 +164,7 @@ test('a command tries the next node if one is unreachable, and fails at once if 
     assert.equal(
       nobody.notes,
       `mkv: No node is reachable at ${gone} (connection refused): ` +
-        'start a local cluster with `mkv local` or `npm start`, or specify a node with --endpoint.',
+        'check that the node is running, or specify another with --endpoint.',
     );
   }
 });

@@ -35,8 +35,8 @@ const CONCURRENT_NODES = 8;
 
 export async function collectBundle(target: BundleTarget): Promise<Bundle> {
   const bundle: Bundle = { files: [], failures: [] };
-  const add = (folder: string, endpoints: readonly string[], paths: Record<string, string>) => {
-    const caller = new HttpCaller({ ...target, endpoints });
+  const add = (folder: string, from: BundleTarget, paths: Record<string, string>) => {
+    const caller = new HttpCaller(from);
     const reads = Object.entries(paths).map(async ([file, path]) => {
       const name = `${folder}/${file}`;
       try {
@@ -48,13 +48,10 @@ export async function collectBundle(target: BundleTarget): Promise<Bundle> {
     });
     return Promise.all(reads);
   };
-  const [nodes] = await Promise.all([
-    findNodes(target),
-    add('cluster', target.endpoints, CLUSTER_FILES),
-  ]);
+  const [nodes] = await Promise.all([findNodes(target), add('cluster', target, CLUSTER_FILES)]);
   const tasks = { items: nodes, tasksMax: CONCURRENT_NODES, signal: undefined };
   await forEachConcurrently(tasks, async ([name, url]) => {
-    await add(`nodes/${name}`, [url], NODE_FILES);
+    await add(`nodes/${name}`, { ...target, endpoints: [url], origin: 'given' }, NODE_FILES);
   });
   return bundle;
 }

@@ -11,9 +11,19 @@ export const DEFAULT_ENDPOINTS =
 
 const ENDPOINTS_MAX = 64;
 
+/** The advice if no node is reachable, by the origin of the endpoints. */
+const REMEDIES = {
+  given: 'check that the node is running, or specify another with --endpoint',
+  variable: 'check that the node is running, and its address in MKV_ENDPOINT',
+  local: 'start the nodes of the local cluster with `mkv local start`',
+  guessed: 'specify a node with --endpoint, or start a local cluster with `mkv local`',
+};
+
 export interface Target extends Security {
   /** URLs. With any field of `Security`, all are https. */
   readonly endpoints: readonly string[];
+  /** Where the endpoints come from. Default: `given`. */
+  readonly origin?: keyof typeof REMEDIES;
 }
 
 /** How a command verifies the nodes and authenticates to them. */
@@ -48,18 +58,18 @@ export function isHttps(endpoint: string): boolean {
 }
 
 export function unreachableError(
-  endpoints: readonly string[],
+  target: Target,
   failures: readonly { readonly error: MatrixError }[],
 ): MatrixError {
   const reasons = [...new Set(failures.map(({ error }) => error.text))];
-  const text = `No node is reachable at ${endpoints.slice(0, 4).join(', ')} (${reasons.join(', ')})`;
-  return new MatrixError('UNAVAILABLE', `${text}${unreachableRemedy(text)}`);
+  const text = `No node is reachable at ${target.endpoints.slice(0, 4).join(', ')} (${reasons.join(', ')})`;
+  return new MatrixError('UNAVAILABLE', `${text}${unreachableRemedy(text, target)}`);
 }
 
 /** The advice that follows "No node is reachable". A TLS failure already includes its own. */
-export function unreachableRemedy(text: string): string {
+export function unreachableRemedy(text: string, { origin = 'given' }: Target): string {
   if (!text.includes('No node is reachable') || /\b(?:TLS|[Cc]ertificate)\b/.test(text)) return '';
-  return ': start a local cluster with `mkv local` or `npm start`, or specify a node with --endpoint';
+  return `: ${REMEDIES[origin]}`;
 }
 
 function parseEndpoint(text: string, scheme: 'http' | 'https'): string {

@@ -14,7 +14,7 @@ const ATTEMPT_MS_MIN = 500;
 const FOLLOW_UP_MS_MAX = 2_000;
 
 export class HttpCaller {
-  readonly #endpoints: readonly string[];
+  readonly #target: Target;
   readonly #security: Security;
   readonly #timeoutMs: number;
   #lastResponder: string | undefined;
@@ -22,7 +22,7 @@ export class HttpCaller {
   constructor(options: Target & { readonly timeoutMs: number }) {
     const { ca, keyPair, token } = options;
     this.#security = { ca, keyPair, token };
-    this.#endpoints = options.endpoints;
+    this.#target = options;
     this.#timeoutMs = options.timeoutMs;
   }
 
@@ -37,8 +37,8 @@ export class HttpCaller {
     let uncertain: MatrixError | undefined;
     for (;;) {
       const failures: Failure[] = [];
-      for (const endpoint of this.#endpoints) {
-        const isLast = endpoint === this.#endpoints.at(-1);
+      for (const endpoint of this.#target.endpoints) {
+        const isLast = endpoint === this.#target.endpoints.at(-1);
         const totalMs = deadline - performance.now();
         const timeoutMs = attemptTime(totalMs, request, isLast);
         const result = await attempt(request, { endpoint, ...this.#security, timeoutMs, totalMs });
@@ -55,7 +55,7 @@ export class HttpCaller {
         if (performance.now() >= deadline) break;
       }
       const last = failures.findLast(({ isSent }) => isSent);
-      if (last === undefined) throw uncertain ?? unreachableError(this.#endpoints, failures);
+      if (last === undefined) throw uncertain ?? unreachableError(this.#target, failures);
       if (isRetryFutile(failures) || performance.now() + ROUND_PAUSE_MS >= deadline) {
         throw uncertain ?? last.error;
       }
@@ -69,7 +69,7 @@ export class HttpCaller {
     const signal = AbortSignal.timeout(timeoutMs);
     // A node that asks other nodes must give up on them in time to respond.
     const headers = { 'x-timeout-ms': String(Math.ceil(timeoutMs / 2)) };
-    const endpoint = this.#lastResponder ?? this.#endpoints[0];
+    const endpoint = this.#lastResponder ?? this.#target.endpoints[0];
     return await exchange(`${endpoint}${path}`, {
       method: 'GET',
       headers,

@@ -65,7 +65,7 @@ export class KeyspaceConnection implements Disposable {
     request: NoInfer<Init>,
     { typeName: service }: { readonly typeName: string } = KV,
   ): Promise<Response> {
-    const { keyspace, endpoints, signal } = this.#options;
+    const { keyspace, signal } = this.#options;
     const isRead = method.name === KV.methods.range.name;
     const headers = await this.#headers();
     const deadline = this.#clock.now() + this.#options.timeoutMs;
@@ -90,7 +90,7 @@ export class KeyspaceConnection implements Disposable {
         this.#channels = [...this.#channels.filter((other) => other !== channel), channel];
         if (this.#clock.now() >= deadline) break;
       }
-      if (last === undefined) throw unreachableError(endpoints, unreachable);
+      if (last === undefined) throw unreachableError(this.#options, unreachable);
       if (this.#clock.now() + ROUND_PAUSE_MS >= deadline) {
         const text = `Keyspace ${keyspace} is unavailable (${last.text})`;
         throw new MatrixError('UNAVAILABLE', text, { cause: last });

@@ -135,7 +135,7 @@ test('a failed export cannot pass for a complete one, and resumes with the same 
   node.kv.failure = new MatrixError('UNAVAILABLE', 'No quorum', { retry: 'no' });
   for (const { code, out, notes } of [piped, await mkv(['export'])]) {
     assert.equal(code, 3);
-    assert.doesNotMatch(notes, /npm start/);
+    assert.doesNotMatch(notes, /node is running/);
     assert.match((await mkv(['import', '--dry-run'], out)).notes, /the export is incomplete/);
   }
 });
