@@ -1,5 +1,5 @@
-// Proposes writes and all other routed commands on the shard's leader. A command that meets a
-// lock reserves its keys and waits here, outside the log, and is proposed again.
+// Proposes writes and all other routed commands on the shard's leader. They wait here, outside the
+// log. ADR 0078 lists all waits in their order, and explains why they cannot deadlock.
 
 import { bytesOf, describeKey } from '../../../../lib/api/kv/batches.ts';
 import type {

@@ -1,6 +1,6 @@
 // Evaluates the range checks of a batch: lock, then verify (ADR 0066). A state machine cannot scan,
-// so the coordinator does that while the range is locked. A lock is only lost after `abort` has
-// fenced the commit.
+// so the coordinator does that while the range is locked. Another request can remove the lock
+// only by aborting the transaction, whose commit then fails, so no outdated scan is committed.
 
 import type { ScanRequest } from '../../../../lib/api/kv/kv-types.ts';
 import { type Commit, READ_KEYS_MAX } from '../../../../lib/api/kv/reads.ts';
