@@ -74,7 +74,7 @@ test('every method that a page names next to its file exists', () => {
 
 test('the module sizes in docs/internals/reading.md are accurate within 10 %', () => {
   const rows = [
-    ...read('docs/internals/reading.md').matchAll(/`(?<room>src\/[\w/]+)` \| (?<lines>[\d,]+) \|/g),
+    ...read('docs/internals/reading.md').matchAll(/`(?<room>src\/[^`]+)` \| (?<lines>[\d,]+) \|/g),
   ];
   assert.ok(rows.length > 0);
   for (const { groups } of rows) {
