@@ -24,6 +24,8 @@ export interface DataRoleOptions extends Omit<StaleReplicasOptions, 'prophet'> {
   readonly identity: OwnIdentity;
   readonly storage: NodeStore;
   readonly supportedVersion: number;
+  /** Further jobs, which start once Prophet has registered the store. */
+  readonly jobs: () => readonly Job[];
   readonly load: () => Pick<StoreStats, 'loads' | 'hasIdleCpu'>;
   readonly onSplitAdvice: (advice: SplitAdvice) => void;
   readonly onDraining: (isDraining: boolean) => void;
@@ -31,7 +33,7 @@ export interface DataRoleOptions extends Omit<StaleReplicasOptions, 'prophet'> {
   readonly onEnded: (error: unknown) => void;
 }
 
-interface Job {
+export interface Job {
   start(): void;
   close(): void;
 }
@@ -40,7 +42,7 @@ export class DataRole {
   readonly link: ProphetLink;
   readonly staleReplicas: StaleReplicas;
   readonly #options: DataRoleOptions;
-  readonly #jobs: Job[];
+  readonly #jobs: () => readonly Job[];
   #isClosed = false;
 
   constructor(options: DataRoleOptions) {
@@ -82,12 +84,7 @@ export class DataRole {
       intervalMs: config.hashCheckIntervalMs,
       isUrgent: config.isUpgraded,
     });
-    this.#jobs = [this.staleReplicas, checker];
-  }
-
-  /** Call before `join`. */
-  addJob(job: Job): void {
-    this.#jobs.push(job);
+    this.#jobs = () => [this.staleReplicas, checker, ...options.jobs()];
   }
 
   /**
@@ -110,13 +107,13 @@ export class DataRole {
     for (const meta of initialShards) await store.createInitial(meta);
     if (this.#isClosed) return;
     this.link.start(store);
-    for (const job of this.#jobs) job.start();
+    for (const job of this.#jobs()) job.start();
     onJoined();
   }
 
   close(): void {
     this.#isClosed = true;
     this.link.close();
-    for (const job of this.#jobs) job.close();
+    for (const job of this.#jobs()) job.close();
   }
 }

@@ -4,7 +4,8 @@ import type { DiskThresholds } from '../../lib/kernel/cluster/disk-level.ts';
 import type { MemberAddress } from '../../lib/kernel/cluster/membership.ts';
 import type { EtcdListener } from '../config/etcd-listen.ts';
 import type { StoreLimits } from '../core/store/space/limits.ts';
-import type { LeaderLimits } from '../features/kv/leader-limits.ts';
+
+type FeatureLimits = Record<'historyBytesMax' | 'historyMs' | 'heldTimersMax', number>;
 
 export interface NodeConfig {
   readonly name: string;
@@ -37,8 +38,8 @@ export interface NodeConfig {
   readonly loadWindowMs?: number | undefined;
   /** Overrides the number of idle 50 ms ticks after which a shard hibernates. */
   readonly quietTicks?: number;
-  /** Overrides the default limits of the Raft logs. */
-  readonly replicaLimits?: Partial<StoreLimits & LeaderLimits>;
+  /** Overrides the default limits of the Raft logs, histories and timers. */
+  readonly replicaLimits?: Partial<StoreLimits & FeatureLimits>;
   readonly diskThresholds?: DiskThresholds;
   /** Defaults to a fraction of the disk size. */
   readonly ballastBytes?: number | undefined;

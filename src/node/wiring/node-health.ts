@@ -56,13 +56,7 @@ const NOT_VOTING = {
 } as const;
 
 export class NodeHealth {
-  readonly #roles: NodeHealthOptions['roles'];
-  readonly #disk: NodeHealthOptions['disk'];
-  readonly #corrupt: NodeHealthOptions['corrupt'];
-  readonly #hasProphetLeader: NodeHealthOptions['hasProphetLeader'];
-  readonly #tls: NodeHealthOptions['tls'];
-  readonly #auth: AuthState;
-  readonly #replication: NodeHealthOptions['replication'];
+  readonly #options: NodeHealthOptions;
   #isOpen = false;
   #isRegistered = false;
   #member: MemberState = 'waiting';
@@ -70,14 +64,7 @@ export class NodeHealth {
   #isDraining = false;
 
   constructor(options: NodeHealthOptions) {
-    const { roles, disk, corrupt, hasProphetLeader, tls, auth = {}, replication } = options;
-    this.#roles = roles;
-    this.#disk = disk;
-    this.#corrupt = corrupt;
-    this.#hasProphetLeader = hasProphetLeader;
-    this.#tls = tls;
-    this.#auth = auth;
-    this.#replication = replication;
+    this.#options = options;
   }
 
   /** The replicas on disk are open and the transport has started. */
@@ -111,24 +98,25 @@ export class NodeHealth {
   }
 
   report(): Omit<Health, 'isReady'> {
-    const corrupt = this.#corrupt();
+    const { roles, disk, replication, auth = {} } = this.#options;
+    const corrupt = this.#options.corrupt();
     const checks = [
       check('storage', this.#isOpen, 'the replicas on disk are still being opened'),
       check('stopping', !this.#isStopping, 'the node is stopping'),
-      diskCheck(this.#disk()),
+      diskCheck(disk()),
     ];
-    if (this.#roles.isData) {
+    if (roles.isData) {
       checks.push(check('store', this.#isRegistered, 'Prophet has not registered the store yet'));
       checks.push(check('draining', !this.#isDraining, 'the store is draining'));
       checks.push(replicasCheck(corrupt.filter(({ meta }) => meta.id !== PROPHET_SHARD)));
-      if (this.#replication) checks.push(replicationCheck(this.#replication, this.#disk()));
+      if (replication) checks.push(replicationCheck(replication, disk()));
     }
-    if (this.#roles.isProphet) {
+    if (roles.isProphet) {
       checks.push(this.#memberCheck(corrupt.find(({ meta }) => meta.id === PROPHET_SHARD)));
     }
-    checks.push(...authChecks(this.#auth, this.#roles));
-    const tls = this.#tls?.();
-    const report = { isLive: true, checks, ...(this.#auth.policy && { isAuthEnabled: true }) };
+    checks.push(...authChecks(auth, roles));
+    const tls = this.#options.tls?.();
+    const report = { isLive: true, checks, ...(auth.policy && { isAuthEnabled: true }) };
     if (tls === undefined) return report;
     // Only a warning, because certificates that expire together would make all nodes unready.
     const { warning } = tls;
@@ -137,10 +125,11 @@ export class NodeHealth {
   }
 
   #memberCheck(corrupt: QuarantinedShard | undefined): HealthCheck {
+    const { roles, replication, hasProphetLeader } = this.#options;
     const name = 'prophet';
     if (corrupt !== undefined) {
       const text = describeMember(corrupt);
-      const isUnready = this.#replication !== undefined && !this.#roles.isData;
+      const isUnready = replication !== undefined && !roles.isData;
       return isUnready ? { name, problem: text } : { name, problem: '', warning: text };
     }
     if (this.#member === 'waiting') {
@@ -149,11 +138,9 @@ export class NodeHealth {
     if (this.#member !== 'voter') {
       const text = NOT_VOTING[this.#member];
       // The store on this node still serves.
-      return this.#roles.isData ? { name, problem: '', warning: text } : { name, problem: text };
+      return roles.isData ? { name, problem: '', warning: text } : { name, problem: text };
     }
-    return this.#hasProphetLeader()
-      ? { name, problem: '' }
-      : { name, problem: '', warning: LEADERLESS };
+    return hasProphetLeader() ? { name, problem: '' } : { name, problem: '', warning: LEADERLESS };
   }
 }
 

@@ -7,7 +7,6 @@ import type { Observer } from '../../lib/kernel/observer.ts';
 import type { Random } from '../../lib/kernel/random.ts';
 import type { Engine } from '../core/storage/engine.ts';
 import type { Transport } from '../core/transport/transport.ts';
-import type { CpuTimes } from '../features/load/cpu-state.ts';
 import type { Ballast } from '../integrity/disk/disk-watch.ts';
 import type { TlsHealth } from '../server/admin/admin-service.ts';
 
@@ -19,7 +18,6 @@ export interface NodePorts extends Pick<AccessControlOptions, 'auditLog' | 'veri
   readonly transport: Transport;
   /** Measures the volume that holds the data directory. */
   readonly diskSpace: () => Promise<DiskSpace>;
-  readonly cpuTimes: () => CpuTimes;
   /** An optional ballast file on the same volume. */
   readonly ballast?: Ballast;
   /** Absent with `--tls off`. */

@@ -5,39 +5,48 @@
 
 import { AssertionError } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
+import type {
+  BackupRequest,
+  BackupResponseInit,
+} from '../../lib/wire/gen/matrixkv/v1/backup_pb.ts';
 import type { EtcdPortsResponseInit } from '../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import type { ScanResponseInit } from '../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
   PeerRequest,
   PeerResponseInit,
   ProbeReplicaRequest,
-  TransferLeaderRequest,
+  ProbeReplicaResponseInit,
 } from '../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import type { PinRequest } from '../../lib/wire/gen/matrixkv/v1/reads_pb.ts';
 import { toErrorMessage } from '../../lib/wire/protobuf/error-codec.ts';
 import type { PeerResponseBody } from '../../lib/wire/protobuf/peer-messages.ts';
 import { toShard } from '../../lib/wire/protobuf/shard-codec.ts';
 import type { OperationTable } from '../core/routing/shard-operation.ts';
-import type { ReplicaHashes } from '../core/store/hashes/hash-checks.ts';
+import type { ShardMeta } from '../core/shard/model/shard-meta.ts';
 import type { LocalStore } from '../core/store/local-store.ts';
-import type { TermQuery } from '../core/store/reads/confirm-terms.ts';
-import type { ReadIndexQuery } from '../core/store/reads/read-indexes.ts';
+import type { ReadIndexCall } from '../core/store/reads/read-indexes.ts';
+import type { Store } from '../core/store/store.ts';
 import type { IncomingCall, TransportHandlers } from '../core/transport/transport.ts';
-import { handleBackupCall } from '../features/backup/snapshot/backup-calls.ts';
-import type { SnapshotParticipant } from '../features/backup/snapshot/participant.ts';
-import type { InstalledEtcd } from '../features/etcd/install-etcd.ts';
-import { handlePinCall } from '../features/kv/reads/pin-calls.ts';
-import type { Pins } from '../features/kv/reads/pins.ts';
-import type { LocalMerges } from '../features/kv/resizing/local-merges.ts';
 import { handleReplicaHash } from '../integrity/consistency-check/hash-calls.ts';
 import type { AddressBook } from '../prophet/client/address-book.ts';
 import { handleProphetCall, type ProphetService } from '../prophet/client/prophet-calls.ts';
 import { readShard } from '../prophet/client/prophet-codec.ts';
-import {
-  handleEventsCall,
-  handleStatsCall,
-  type LocalReports,
-} from '../server/admin/cluster-reports.ts';
+import { handleEventsCall, type LocalReports } from '../server/admin/cluster-reports.ts';
 import { transferLocally } from '../server/admin/leader-transfer.ts';
 import type { AuthReports } from '../server/auth/auth-reports.ts';
+
+export interface FeatureCalls extends Pick<ReadIndexCall, 'onReads'> {
+  backup(request: BackupRequest, call: IncomingCall): Promise<BackupResponseInit>;
+  pin(request: PinRequest, call: IncomingCall): Promise<ScanResponseInit>;
+  probeMerge(request: ProbeReplicaRequest): ProbeReplicaResponseInit;
+  readonly reports: LocalReports;
+  readonly authReports: AuthReports;
+  readonly etcdPorts: EtcdPortsResponseInit;
+  readonly catalog: {
+    createReplica(meta: ShardMeta): Promise<void>;
+    leaseLeftMs(shardId: number): number;
+  };
+}
 
 export interface PeerHandlersOptions {
   readonly localStore: () => LocalStore | undefined;
@@ -45,26 +54,10 @@ export interface PeerHandlersOptions {
   readonly prophet: () => ProphetService | undefined;
   readonly addressBook: AddressBook;
   readonly operations: OperationTable;
-  /** Absent in tests whose shards confirm their own reads. */
-  readonly confirmTerms?: (query: TermQuery) => readonly boolean[];
-  /** Absent in tests without follower reads. */
-  readonly readIndexes?: (query: ReadIndexQuery, deadline: number) => Promise<readonly number[]>;
-  /** Absent on a node that runs no consistency checks. */
-  readonly hashes?: ReplicaHashes;
-  /** Absent in tests without merges. */
-  readonly merges?: Pick<LocalMerges, 'handleProbe'>;
-  /** Absent in tests without snapshots for clients. */
-  readonly pins?: Pins;
-  /** Absent in tests that take no cluster snapshots. */
-  readonly backups?: SnapshotParticipant;
-  /** Absent in tests that need neither events nor request statistics. */
-  readonly reports?: LocalReports;
-  /** Absent in tests that need no access policy. */
-  readonly authReports?: AuthReports;
-  /** Absent in tests without the etcd API. */
-  readonly etcdPorts?: EtcdPortsResponseInit;
-  /** Absent in tests without the etcd API. */
-  readonly catalog?: InstalledEtcd['catalog'];
+  /** Absent in tests without replicas. */
+  readonly store?: Pick<Store, 'confirmTerms' | 'readIndexes' | 'hashes'>;
+  /** Without them, their calls fail with UNSUPPORTED. */
+  readonly features?: FeatureCalls | undefined;
   /** Called when an invariant is violated. The process must exit. */
   readonly onFatal: (error: unknown) => void;
 }
@@ -87,56 +80,54 @@ async function dispatch(
   options: PeerHandlersOptions,
   call: IncomingCall,
 ): Promise<PeerResponseBody> {
+  const { store, prophet } = options;
+  const features = (): FeatureCalls => options.features ?? unsupported();
   switch (request.case) {
     case 'shard':
       requireStore(options);
       return { case: 'shard', value: await options.operations.handle(request.value, call) };
     case 'confirmTerms':
-      return {
-        case: 'confirmTerms',
-        value: { confirmed: options.confirmTerms?.(request.value) ?? [] },
-      };
+      return { case: request.case, value: { confirmed: store?.confirmTerms(request.value) ?? [] } };
     case 'readIndex': {
-      const indexes = await options.readIndexes?.(request.value, call.deadline);
+      const reading = { deadline: call.deadline, onReads: options.features?.onReads };
+      const indexes = await store?.readIndexes(request.value, reading);
       return { case: 'readIndex', value: { indexes: indexes ?? [] } };
     }
     case 'probeReplica':
       return probeReplica(request.value, options);
-    case 'transferLeader':
-      return transferLeader(request.value, requireStore(options));
-    case 'replicaHash':
-      return handleReplicaHash(request.value, options.hashes);
-    case 'backup': {
-      const value = await handleBackupCall(request.value, { ...call, store: options.backups });
-      return { case: 'backup', value };
+    case 'transferLeader': {
+      const { shardId, toStoreId: storeId } = request.value;
+      transferLocally(requireStore(options), { shardId, storeId });
+      return { case: 'transferLeader', value: {} };
     }
+    case 'replicaHash':
+      return handleReplicaHash(request.value, store?.hashes);
+    case 'backup':
+      return { case: 'backup', value: await features().backup(request.value, call) };
     case 'pin':
-      return {
-        case: 'pin',
-        value: await handlePinCall(request.value, { ...call, pins: options.pins }),
-      };
+      return { case: 'pin', value: await features().pin(request.value, call) };
     case 'events':
-      return handleEventsCall(request.value, options.reports);
+      return handleEventsCall(request.value, features().reports);
     case 'stats':
-      return handleStatsCall(options.reports);
+      return { case: 'stats', value: features().reports.stats() };
     case 'etcdPorts':
-      return { case: 'etcdPorts', value: options.etcdPorts ?? {} };
+      return { case: 'etcdPorts', value: features().etcdPorts };
     case 'createReplica':
       requireStore(options);
-      await options.catalog?.createReplica(readShard(request.value.shard));
+      await features().catalog.createReplica(readShard(request.value.shard));
       return { case: 'createReplica', value: {} };
     case 'servingLease': {
-      const leftMs = options.catalog?.leaseLeftMs(request.value.shardId) ?? 0;
+      const leftMs = features().catalog.leaseLeftMs(request.value.shardId);
       return { case: 'servingLease', value: { leftMs } };
     }
     case 'authStatus': {
       const query = { minRevision: request.value.minRevision, deadline: call.deadline };
-      return { case: 'authStatus', value: (await options.authReports?.local(query)) ?? {} };
+      return { case: 'authStatus', value: await features().authReports.local(query) };
     }
     case undefined:
-      throw new MatrixError('UNSUPPORTED', 'This node does not support the requested RPC');
+      return unsupported();
     default:
-      return handleProphetCall(request, { prophet: options.prophet(), deadline: call.deadline });
+      return handleProphetCall(request, { prophet: prophet(), deadline: call.deadline });
   }
 }
 
@@ -146,18 +137,16 @@ async function dispatch(
  */
 function probeReplica(
   request: ProbeReplicaRequest,
-  { localStore, merges }: PeerHandlersOptions,
+  { localStore, features }: PeerHandlersOptions,
 ): PeerResponseBody {
   const members = localStore()?.membersOf(request.shardId);
   const value =
-    members === undefined ? {} : { shard: toShard(members), ...merges?.handleProbe(request) };
+    members === undefined ? {} : { shard: toShard(members), ...features?.probeMerge(request) };
   return { case: 'probeReplica', value };
 }
 
-function transferLeader(request: TransferLeaderRequest, store: LocalStore): PeerResponseBody {
-  const { shardId, toStoreId: storeId } = request;
-  transferLocally(store, { shardId, storeId });
-  return { case: 'transferLeader', value: {} };
+function unsupported(): never {
+  throw new MatrixError('UNSUPPORTED', 'This node does not support the requested RPC');
 }
 
 function requireStore({ localStore }: PeerHandlersOptions): LocalStore {

@@ -3,8 +3,11 @@
 
 import type { Clock } from '../../lib/kernel/clock.ts';
 import type { ClusterFacts } from '../../lib/kernel/cluster/membership.ts';
+import { PROPHET_SHARD } from '../../lib/kernel/ids.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
+import type { KindOf, ShardKind } from '../core/shard/model/state-machine.ts';
 import type { Engine } from '../core/storage/engine.ts';
+import { prophetRange } from '../core/storage/keys.ts';
 import { ProphetGroup } from '../core/store/prophet-group.ts';
 import type { Store } from '../core/store/store.ts';
 import type { Transport } from '../core/transport/transport.ts';
@@ -17,7 +20,7 @@ import type { ClusterOptions, VersionReport } from '../prophet/members/local-mem
 import { clusterOptionsOf } from '../prophet/members/member-options.ts';
 import { Prophet } from '../prophet/prophet.ts';
 import { DEFAULT_PROPHET_CONFIG, type ProphetConfig } from '../prophet/prophet-config.ts';
-import type { ProphetMachine } from '../prophet/state/prophet-machine.ts';
+import { ProphetMachine } from '../prophet/state/prophet-machine.ts';
 import type { NodeConfig } from './node-config.ts';
 
 export interface ProphetRoleOptions {
@@ -80,6 +83,16 @@ export class ProphetRole {
       applied: () => machine.state,
     });
   }
+}
+
+/** Gives shard 0 Prophet's kind. A member passes the machine that its Prophet reads. */
+export function withProphet(kindOf: KindOf, machine?: ProphetMachine): KindOf {
+  const prophet: ShardKind = {
+    create: () => machine ?? new ProphetMachine(),
+    stateRanges: () => [prophetRange()],
+    addsData: () => false,
+  };
+  return (meta) => (meta.id === PROPHET_SHARD ? prophet : kindOf(meta));
 }
 
 function prophetConfigOf(config: NodeConfig): ProphetConfig {

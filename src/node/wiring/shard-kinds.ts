@@ -3,15 +3,13 @@
 import { isKeyspaceShard } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyRange } from '../../lib/kernel/bytes.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
-import { PROPHET_SHARD } from '../../lib/kernel/ids.ts';
 import type { ShardMeta } from '../core/shard/model/shard-meta.ts';
 import type { KindOf, ShardKind } from '../core/shard/model/state-machine.ts';
-import { prophetRange } from '../core/storage/keys.ts';
 import { keyspaceKind } from '../features/etcd/state/keyspace-kind.ts';
 import type { KeyspaceMachine } from '../features/etcd/state/keyspace-machine.ts';
 import { kvKind } from '../features/kv/state/kv-kind.ts';
 import type { KvMachine } from '../features/kv/state/kv-machine.ts';
-import { ProphetMachine } from '../prophet/state/prophet-machine.ts';
+import { withProphet } from './prophet-role.ts';
 
 export interface ShardKinds {
   readonly kv: ShardKind<KvMachine>;
@@ -19,22 +17,10 @@ export interface ShardKinds {
   readonly kindOf: KindOf;
 }
 
-/** A node with the role `prophet` passes the machine that its Prophet reads. */
-export function shardKinds(
-  clock: Pick<Clock, 'now'> = { now: () => 0 },
-  prophetMachine?: ProphetMachine,
-): ShardKinds {
+export function shardKinds(clock: Pick<Clock, 'now'> = { now: () => 0 }): ShardKinds {
   const kv = kvKind(clock);
   const keyspace = keyspaceKind(clock);
-  const prophet: ShardKind = {
-    create: () => prophetMachine ?? new ProphetMachine(),
-    stateRanges: () => [prophetRange()],
-    addsData: () => false,
-  };
-  const kindOf: KindOf = (meta) => {
-    if (meta.id === PROPHET_SHARD) return prophet;
-    return isKeyspaceShard(meta) ? keyspace : kv;
-  };
+  const kindOf = withProphet((meta) => (isKeyspaceShard(meta) ? keyspace : kv));
   return { kv, keyspace, kindOf };
 }
 

@@ -27,7 +27,7 @@ import type {
   InstallSnapshotResponseInit,
 } from '../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import { messageBytes } from '../../../lib/wire/streams/frame-queue.ts';
-import type { Link, LinkEvents } from '../../../lib/wire/streams/link.ts';
+import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../lib/wire/streams/link.ts';
 import { AcceptedLink } from './accepted-link.ts';
 import { envelopeBytes } from './envelope-codec.ts';
 import { Handshake, type HandshakeOptions, type Identity, type Registered } from './handshake.ts';
@@ -112,7 +112,7 @@ export class NodeTransport implements Transport {
     const address = await wire.listen(this.#listenAddress, {
       onExchange: (link) => this.#acceptExchange(link, handlers),
       onSnapshot: (link) => this.#acceptSnapshot(link, handlers),
-      onOperations: (link) => handlers.onClient(link),
+      onOperations: (link) => handlers.onClient?.(link) ?? rejectClient(link),
     });
     this.#sweep = every(clock, limits.idleMs, () => this.#closeIdle());
     observer.log.info({ address }, 'Listening for peers');
@@ -288,4 +288,9 @@ export class LaneChoice {
     this.#bulkUntil.delete(shardId);
     return 'control';
   }
+}
+
+function rejectClient(link: Pick<Link<never>, 'destroy'>): LinkEvents<unknown> {
+  link.destroy(new MatrixError('UNSUPPORTED', 'This node does not serve the client protocol'));
+  return NOOP_EVENTS;
 }

@@ -79,7 +79,7 @@ export interface TransportHandlers {
   /** Counts the forwarded requests and the responses of one incoming stream. */
   openBudget?(): ConnectionBudget;
   /** A client has opened a stream. Frames are delivered after this returns. */
-  onClient(link: ClientLink<OperateResponseInit>): LinkEvents<Uint8Array>;
+  onClient?(link: ClientLink<OperateResponseInit>): LinkEvents<Uint8Array>;
   /** The connection to this address broke or could not be opened. The process may be down. */
   onUnreachable(address: string): void;
   /** The newest incarnation of a store that this node has recorded as a Prophet member. */

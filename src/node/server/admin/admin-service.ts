@@ -3,10 +3,9 @@
 import type { RequestTotals } from '../../../lib/api/admin/activity.ts';
 import type { Cluster, Member, Safety, Store } from '../../../lib/api/admin/cluster.ts';
 import type { Complete } from '../../../lib/kernel/json-shape.ts';
-import type { KeyspaceReport } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import type { KeyspaceReport, SplitResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { CallContext } from '../../core/routing/call-context.ts';
 import type { Epoch, ReplicaDescriptor } from '../../core/shard/model/shard-meta.ts';
-import type { SplitOutcome } from '../../features/kv/resizing/split-operation.ts';
 import type { ClusterEvent, EventQuery } from '../../prophet/events/event-log.ts';
 import type { LoadReport } from '../../prophet/protocol.ts';
 
@@ -128,7 +127,7 @@ export interface AdminService {
   /** Resolves when Prophet has accepted the change; `cluster` shows its progress. */
   changeMember(change: MemberChange, context: CallContext): Promise<void>;
   /** Splits the shard that holds the key, so that a shard starts at the key. Idempotent. */
-  split(key: Uint8Array, context: CallContext): Promise<SplitOutcome>;
+  split(key: Uint8Array, context: CallContext): Promise<SplitResponse>;
   /** Transfers the shard's leadership to its replica on the given store. */
   transferLeader(
     request: { readonly shardId: number; readonly storeId: number },

@@ -102,15 +102,8 @@ export class ClusterReports {
   }
 }
 
-export function handleEventsCall(
-  request: EventsRequest,
-  local: LocalReports | undefined,
-): PeerResponseBody {
+export function handleEventsCall(request: EventsRequest, local: LocalReports): PeerResponseBody {
   const after = { term: request.afterTerm, sequence: request.afterSequence };
   const query = { limit: Math.min(request.limit, EVENTS_MAX), after };
-  return { case: 'events', value: { events: selectEvents(local?.events() ?? [], query) } };
-}
-
-export function handleStatsCall(local: LocalReports | undefined): PeerResponseBody {
-  return { case: 'stats', value: local?.stats() ?? {} };
+  return { case: 'events', value: { events: selectEvents(local.events(), query) } };
 }

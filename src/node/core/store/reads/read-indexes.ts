@@ -26,7 +26,7 @@ export interface ReadIndexPeers {
 export interface ReadIndexCall {
   readonly deadline: number;
   /** Reports the reads that a follower is about to serve. */
-  onReads(shard: ShardMeta, reads: number): void;
+  readonly onReads?: ((shard: ShardMeta, reads: number) => void) | undefined;
 }
 
 /** The response for a row that no local leader confirms. */
@@ -42,7 +42,7 @@ export function readIndexes(
   const indexes = shardIds.map((shardId, row): LogIndex | Promise<LogIndex> => {
     const [leader, followerId = 0, term = 0] = [host.get(shardId), replicaIds[row], terms[row]];
     if (leader === undefined || commitIn(leader, term) === NO_INDEX) return NO_INDEX;
-    onReads(leader.meta, reads[row] ?? 0);
+    onReads?.(leader.meta, reads[row] ?? 0);
     if (followsCommits[row] === true) leader.sendCommitsTo(followerId);
     if (isQuorum(leader.meta, followerId)) return commitIn(leader, term);
     return new Promise((resolve) => {

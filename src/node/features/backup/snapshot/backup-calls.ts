@@ -61,9 +61,9 @@ export function remoteParticipant(store: RemoteStore): SnapshotParticipant {
 
 export async function handleBackupCall(
   { snapshotId: id, call }: BackupRequest,
-  { store, ...incoming }: IncomingCall & { readonly store: SnapshotParticipant | undefined },
+  store: SnapshotParticipant,
+  incoming: IncomingCall,
 ): Promise<BackupResponseInit> {
-  if (store === undefined) throw new MatrixError('UNAVAILABLE', 'This node holds no shards yet');
   switch (call.case) {
     case 'prepare':
     case 'report': {

@@ -14,7 +14,7 @@ import { withinBudget } from '../../../core/routing/call-context.ts';
 import type { RouterOptions } from '../../../core/routing/router.ts';
 import type { IncomingCall } from '../../../core/transport/transport.ts';
 import { claimPage } from '../keys/item-pages.ts';
-import { type PinCall, type Pins, snapshotGone } from './pins.ts';
+import type { PinCall, Pins } from './pins.ts';
 
 export type PinCallOptions = Pick<RouterOptions, 'transport' | 'addressBook' | 'localStore'>;
 
@@ -48,9 +48,9 @@ export function pinCaller(
 
 export async function handlePinCall(
   request: Omit<PinCall, 'deadline'>,
-  { pins, deadline, budget }: IncomingCall & { readonly pins: Pins | undefined },
+  pins: Pins,
+  { deadline, budget }: IncomingCall,
 ): Promise<ScanResponseInit> {
-  if (pins === undefined) throw snapshotGone();
   if (request.scan !== undefined) checkedScan(request.scan);
   const read = (): Promise<ScanResult> => pins.handle({ ...request, deadline, budget });
   // A renewal must not wait for memory.

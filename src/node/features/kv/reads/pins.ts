@@ -220,7 +220,7 @@ export class Pins {
   }
 }
 
-export function snapshotGone(): MatrixError {
+function snapshotGone(): MatrixError {
   const text =
     'The snapshot was closed or not renewed in time, or one of its nodes restarted or ran out of space: open a new one';
   return new MatrixError('SNAPSHOT_GONE', text);
