@@ -22,6 +22,8 @@ const VAGUE_NAME = /(?:^|\/)(?<name>common|helpers?|index|misc|utils?)[/.]/;
 const UNFINISHED = /\b(?:FIX[M]E|TO[D]O|XX[X])\b/;
 const COMMENT = /^ *(?:\/[/*]|\*)/;
 const COMMENT_COLUMNS_MAX = 100;
+const OWN_STORE = 'examples/own-store';
+const OWN_STORE_LINES_MAX = 300;
 
 /** Returns one line for each problem, sorted. */
 export function checkProject(files: readonly SourceFile[]): readonly string[] {
@@ -41,6 +43,7 @@ export function checkProject(files: readonly SourceFile[]): readonly string[] {
     ),
     ...imports.flatMap(checkImport),
     ...checkSubfolders(imports),
+    ...checkOwnStore(files),
   ].sort();
 }
 
@@ -90,6 +93,29 @@ function checkSubfolders(imports: readonly Import[]): readonly string[] {
     if (back === undefined || one >= other) return [];
     return [`src/${path}: ${one} and ${other} import each other (see src/${back})`];
   });
+}
+
+/** The example proves that the core is enough for a store. An import of a type counts too. */
+function checkOwnStore(files: readonly SourceFile[]): readonly string[] {
+  const own = files.filter(({ path }) => path.startsWith(`${OWN_STORE}/`));
+  const lines = own.reduce((sum, { text }) => sum + text.trimEnd().split('\n').length, 0);
+  const problems: string[] = [];
+  if (lines > OWN_STORE_LINES_MAX) {
+    problems.push(`${OWN_STORE}: has ${lines} lines, and may have ${OWN_STORE_LINES_MAX}`);
+  }
+  const byPath = new Map(files.map((file) => [file.path, file]));
+  // The loop also visits the files that it adds.
+  const reached = new Set(own);
+  for (const file of reached) {
+    for (const { to } of importsOf(file)) {
+      const path = posix.join('src', to);
+      const imported = byPath.get(path);
+      if (path.startsWith('src/node/features/')) {
+        problems.push(`${file.path}: ${OWN_STORE} must not reach the feature ${path}`);
+      } else if (imported !== undefined) reached.add(imported);
+    }
+  }
+  return problems;
 }
 
 function checkText({ path, text }: SourceFile): readonly string[] {

@@ -81,6 +81,25 @@ test('two subfolders of a module must not import each other', () => {
   );
 });
 
+test('examples/own-store has at most 300 lines in all its files', () => {
+  const files = { 'examples/own-store/a.ts': CODE.repeat(299), 'examples/own-store/b.ts': CODE };
+  assert.deepEqual(problemsOf(files), []);
+  assert.deepEqual(problemsOf({ ...files, 'examples/own-store/c.ts': CODE }), [
+    'examples/own-store: has 301 lines, and may have 300',
+  ]);
+});
+
+test('examples/own-store reaches no feature, not even a type through another file', () => {
+  const direct = "import '../../src/node/features/kv/a.ts';\n";
+  assertRejected('examples/own-store/a.ts', direct, /must not reach the feature/);
+  const wiring = { 'src/node/wiring/a.ts': "import type { A } from '../features/kv/a.ts';\n" };
+  assert.deepEqual(problemsOf(wiring), []);
+  const example = { 'examples/own-store/a.ts': "import '../../src/node/wiring/a.ts';\n" };
+  assert.deepEqual(problemsOf({ ...wiring, ...example }), [
+    'src/node/wiring/a.ts: examples/own-store must not reach the feature src/node/features/kv/a.ts',
+  ]);
+});
+
 test('files and folders have descriptive names', () => {
   assertRejected('src/lib/kernel/index.ts', CODE, /"index"/);
   assertRejected('test/helpers/a.test.ts', CODE, /"helpers"/);
