@@ -13,7 +13,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: .ci/in-debian .ci/release "$IMAGE_REPOSITORY"
+      - run: .ci/in-debian .ci/release "$IMAGE_REPOSITORY" --source-url "https://github.com/$GITHUB_REPOSITORY"
         env:
           IMAGE_REPOSITORY: ${{ vars.IMAGE_REPOSITORY }}
       - uses: actions/upload-artifact@v4
@@ -32,6 +32,7 @@ jobs:
     timeout-minutes: 30
     permissions:
       contents: write
+      id-token: write # For npm's trusted publishing and provenance.
     steps:
       - uses: actions/checkout@v5
         with:
@@ -40,14 +41,12 @@ jobs:
         with: {name: release, path: release}
       - uses: actions/setup-node@v6
         with:
-          node-version: 26
-          registry-url: ${{ vars.NPM_REGISTRY }}
+          node-version: 26 # Trusted publishing needs npm 11.5.1 or later.
       - run: scripts/release/publish.sh release "$GITHUB_REF_NAME"
         env:
           REGISTRY_USERNAME: ${{ secrets.REGISTRY_USERNAME }}
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
           CHART_PATH: ${{ vars.CHART_PATH }}
           NPM_REGISTRY: ${{ vars.NPM_REGISTRY }}
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
           GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}

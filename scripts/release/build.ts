@@ -12,6 +12,7 @@ export interface Build {
   readonly source: string;
   readonly output: string;
   readonly imageRepository: string;
+  readonly sourceUrl?: string | undefined;
   readonly programs: Readonly<Record<'helm' | 'skopeo' | 'syft', string>>;
 }
 
@@ -28,6 +29,7 @@ const MANUAL = ['*.md', 'LICENSE', 'docs', 'deploy', 'examples', 'proto'];
 
 export function buildArtifacts(build: Build): void {
   setImageRepository(build);
+  setSourceUrl(build);
   for (const [file, step] of [
     [ARTIFACTS.chart, packChart],
     [ARTIFACTS.manifest, writeManifest],
@@ -49,6 +51,15 @@ function setImageRepository({ source, imageRepository }: Build): void {
     if (!text.includes(DEFAULT_REPOSITORY)) throw new Error(`${file} lacks ${DEFAULT_REPOSITORY}`);
     writeFileSync(join(source, file), text.replaceAll(DEFAULT_REPOSITORY, imageRepository));
   }
+}
+
+/** npm accepts provenance only from the repository that the package names. */
+export function setSourceUrl({ source, sourceUrl }: Pick<Build, 'source' | 'sourceUrl'>): void {
+  if (sourceUrl === undefined) return;
+  const file = join(source, 'package.json');
+  const repository = { type: 'git', url: `git+${sourceUrl}.git` };
+  const manifest = { ...JSON.parse(readFileSync(file, 'utf8')), repository };
+  writeFileSync(file, `${JSON.stringify(manifest, undefined, 2)}\n`);
 }
 
 function packChart({ source, output, programs }: Build): void {

@@ -11,6 +11,7 @@ import { buildArtifacts } from './build.ts';
 
 interface Options {
   readonly imageRepository: string;
+  readonly sourceUrl?: string;
   readonly output: string;
 }
 
@@ -26,6 +27,7 @@ const program = new Command('npm run release --')
     'where Kubernetes will find the image; localhost/matrixkv for a trial on kind',
     parseRepository,
   )
+  .option('--source-url <https://github.com/OWNER/NAME>', 'the repository that the package names')
   .option('--output <folder>', 'a new or empty folder', 'release')
   .parse();
 
@@ -37,7 +39,7 @@ try {
   program.error(`error: ${error instanceof Error ? error.message : error}`);
 }
 
-async function release({ imageRepository, output }: Options): Promise<void> {
+async function release({ output, ...names }: Options): Promise<void> {
   // npm runs scripts in the package's root, and keeps the user's directory in INIT_CWD.
   const folder = resolve(process.env['INIT_CWD'] ?? '', output);
   if (existsSync(folder) && readdirSync(folder).length > 0)
@@ -51,7 +53,7 @@ async function release({ imageRepository, output }: Options): Promise<void> {
   // A failed build must not leave a part of a release in the folder.
   const staging = join(source.path, 'release');
   mkdirSync(staging);
-  buildArtifacts({ source: source.path, output: staging, imageRepository, programs });
+  buildArtifacts({ source: source.path, output: staging, ...names, programs });
   cpSync(staging, folder, { recursive: true });
   console.log([`MatrixKV ${VERSION} is in ${folder}:`, ...readdirSync(folder)].join('\n  '));
 }

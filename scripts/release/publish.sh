@@ -17,6 +17,11 @@ archive=matrixkv-$version.oci.tar
 [ -f "$archive" ] || fail "$1 has no $archive: the tag must match the version in package.json"
 sha256sum --check --quiet SHA256SUMS
 mapfile -t files < <(awk '{print $2}' SHA256SUMS)
+if [ -n "${NPM_REGISTRY:-}" ]; then
+  source_url=https://github.com/$GH_REPO
+  [[ $(tar -xzOf "matrixkv-$version.tgz" package/package.json) == *"\"git+$source_url.git\""* ]] ||
+    fail "npm would reject the provenance: build the release with --source-url $source_url"
+fi
 
 # The chart and install.yaml refer to this name, so the image can go nowhere else.
 image=$(tar -xOf "$archive" index.json | jq -er '.manifests[0].annotations["org.opencontainers.image.ref.name"]')
@@ -35,10 +40,18 @@ if [ -n "${CHART_PATH:-}" ]; then
   helm registry login --username "$REGISTRY_USERNAME" --password-stdin "$registry" <<<"$REGISTRY_PASSWORD"
   helm push "matrixkv-operator-$version.tgz" "oci://$registry/$CHART_PATH"
 fi
+# GitHub can make a release immutable when it is published, so the files go to a draft first.
 gh release view "$tag" >/dev/null 2>&1 ||
-  gh release create "$tag" --verify-tag --prerelease="$prerelease" --title "MatrixKV $version" \
-    --notes "The image is \`$image\`. See CHANGELOG.md and docs/get-started/install.md." "${files[@]}" SHA256SUMS
-# npm accepts a version only once, so it comes last.
+  gh release create "$tag" --draft --verify-tag --title "MatrixKV $version" \
+    --notes "The image is \`$image\`. See CHANGELOG.md and docs/get-started/install.md."
+# SHA256SUMS goes last, so a release that has this build's copy is complete.
+if ! gh release download "$tag" --pattern SHA256SUMS --output - 2>/dev/null | cmp --silent - SHA256SUMS; then
+  gh release upload "$tag" --clobber "${files[@]}"
+  gh release upload "$tag" --clobber SHA256SUMS
+fi
+is_draft=$(gh release view "$tag" --json isDraft --jq .isDraft)
+[ "$is_draft" = false ] || gh release edit "$tag" --draft=false --prerelease="$prerelease"
+# npm accepts a version only once, so it comes last. It logs in with the workflow's OIDC token.
 if [ -n "${NPM_REGISTRY:-}" ]; then
-  npm publish "./matrixkv-$version.tgz" --registry "$NPM_REGISTRY" --tag "$npm_tag"
+  npm publish "./matrixkv-$version.tgz" --registry "$NPM_REGISTRY" --tag "$npm_tag" --access public --provenance
 fi
