@@ -5,7 +5,7 @@
 //
 // Beyond that, commands wait in the order of their age. Their transactions may hold capacity in
 // other shards, so younger holders count only against a limit of three quarters. A transaction thus
-// waits for older ones, as it does for keys, which prevents deadlocks.
+// usually waits only for older ones. A lock's timeout ends any other cycle (ADR 0078).
 
 import { search } from '../../../../lib/collections/binary-search.ts';
 import { type KeyRange, rangeContains } from '../../../../lib/kernel/bytes.ts';
