@@ -37,19 +37,21 @@ export interface Tenant {
   readonly namespace: string;
   /** Replaces the endpoints in the keyspace's Secret. */
   readonly endpoint?: string;
+  /** The request of each of its pods. */
+  readonly cpu?: string;
 }
 
 /** All its objects have names that start with that of its keyspace. */
 export class HostedControlPlane {
   readonly keyspace: string;
-  readonly namespace: string;
+  readonly #tenant: Tenant;
   readonly #pods: string;
   #hasControllers = false;
 
-  private constructor({ keyspace, namespace }: Tenant) {
-    this.keyspace = keyspace;
-    this.namespace = namespace;
-    this.#pods = `/api/v1/namespaces/${namespace}/pods`;
+  private constructor(tenant: Tenant) {
+    this.keyspace = tenant.keyspace;
+    this.#tenant = tenant;
+    this.#pods = `/api/v1/namespaces/${tenant.namespace}/pods`;
   }
 
   static async start(keyspace: string): Promise<HostedControlPlane> {
@@ -69,16 +71,15 @@ export class HostedControlPlane {
     });
     const spec = { selector: { app: `${keyspace}-kube-apiserver` }, ports: [{ port: 6443 }] };
     await apply({ apiVersion: 'v1', kind: 'Service', metadata, spec });
-    const plane = new HostedControlPlane(tenant);
-    await startPod(plane, await apiServerOf(tenant));
-    return plane;
+    await startPod(tenant, await apiServerOf(tenant));
+    return new HostedControlPlane(tenant);
   }
 
   async startControllers(): Promise<void> {
     const name = 'kube-controller-manager';
     const command = [name, `--kubeconfig=${FILES}/kubeconfig`, '--secure-port=0'];
     const image = `registry.k8s.io/${name}:${VERSION}`;
-    await startPod(this, { containers: [{ name, command, image }] });
+    await startPod(this.#tenant, { containers: [{ name, command, image }] });
     this.#hasControllers = true;
   }
 
@@ -88,14 +89,14 @@ export class HostedControlPlane {
       'pod',
       `${this.keyspace}-kube-controller-manager`,
       '-n',
-      this.namespace,
+      this.#tenant.namespace,
     );
     this.#hasControllers = false;
   }
 
   /** Runs kubectl as an administrator of this control plane. */
   kubectl(...args: readonly string[]): Promise<string> {
-    const pod = [`${this.keyspace}-kube-apiserver`, '-n', this.namespace];
+    const pod = [`${this.keyspace}-kube-apiserver`, '-n', this.#tenant.namespace];
     return kubectl('exec', ...pod, '--', 'kubectl', `--kubeconfig=${FILES}/kubeconfig`, ...args);
   }
 
@@ -115,7 +116,7 @@ export class HostedControlPlane {
       ],
       env: [{ name: 'NODE_EXTRA_CA_CERTS', value: `${FILES}/ca.crt` }],
     };
-    await startPod(this, { containers: [container], restartPolicy: 'Never' });
+    await startPod(this.#tenant, { containers: [container], restartPolicy: 'Never' });
   }
 
   /** Waits until the controllers have scaled the Deployment three more times. */
@@ -133,7 +134,7 @@ export class HostedControlPlane {
   /** Stops the load, and asserts that no acknowledged write and no event was lost. */
   async finishLoad(context: Pick<TestContext, 'diagnostic'>): Promise<ObjectLoadReport> {
     const stop = ['node', '--eval', 'process.kill(1, "SIGTERM")'];
-    await kubectl('exec', `${this.keyspace}-load`, '-n', this.namespace, '--', ...stop);
+    await kubectl('exec', `${this.keyspace}-load`, '-n', this.#tenant.namespace, '--', ...stop);
     const find = async (): Promise<string> => /^\{.*\}$/m.exec(await this.#readLog())?.[0] ?? '';
     await untilTrue('the load ends', {
       withinMs: WAIT_MS,
@@ -232,13 +233,13 @@ async function filesOf(keyspace: string): Promise<Readonly<Record<string, string
 
 /** The pod has no credentials for the outer cluster. */
 async function startPod(
-  { keyspace, namespace }: Tenant,
+  { keyspace, namespace, cpu = '150m' }: Tenant,
   { containers: [container], volumes = [], ...rest }: PodSpec,
 ): Promise<void> {
   const name = `${keyspace}-${container.name}`;
   const mounts = [container['volumeMounts'] ?? [], { name: keyspace, mountPath: FILES }].flat();
   // Without a request, the database's pods starve it.
-  const resources = { requests: { cpu: '150m' } };
+  const resources = { requests: { cpu } };
   const spec = {
     ...rest,
     automountServiceAccountToken: false,

@@ -67,6 +67,7 @@ async function createTenants(loadBalancer: string): Promise<readonly Tenant[]> {
   const tenants = Array.from({ length: COUNT }, (_, index) => ({
     keyspace: `plane-${index}`,
     namespace: index % 2 === 0 ? NAMESPACE : OTHER_NAMESPACE,
+    cpu: '75m', // The four workers offer eight cores to forty such pods and the database.
     ...(index % 3 === 0 && { endpoint: loadBalancer }),
   }));
   for (const { keyspace, namespace } of tenants) await applyKeyspace(keyspace, namespace);
