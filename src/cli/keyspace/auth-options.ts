@@ -53,7 +53,7 @@ export function warnAboutAuth(
   terminal: Terminal,
 ): void {
   if (typeof clientCa === 'string')
-    terminal.note('Warning: a client authority has no effect unless the nodes run with --auth');
+    terminal.note('A client authority applies on all nodes that run with --auth, and on no others');
   const isChanged = (etcdAuth ?? clientCa) !== undefined;
   if (isChanged && auth?.enabled === false && auth.clientAuthorities.length > 0)
     terminal.note(
