@@ -68,7 +68,7 @@ export function describeOversized({
   return `Keyspace ${name} has a key that no client can update, because that needs a request of ${bytes} bytes: run \`${remedy}\``;
 }
 
-/** With its tag, and its length as a varint. */
+/** The size of a protobuf field with `length` bytes: its tag, its length and the bytes. */
 function fieldBytes(length: number): number {
   return length && 1 + Math.ceil((32 - Math.clz32(length)) / 7) + length;
 }

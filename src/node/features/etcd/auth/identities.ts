@@ -10,7 +10,7 @@ import type { Denial, Identity, Permit } from '../client/auth-copies.ts';
 import { AuthState, ROOT } from '../state/auth/auth-state.ts';
 import { userOfToken } from './tokens.ts';
 
-/** An identity that proves something even while the keyspace has authentication disabled. */
+/** A token or certificate that the keyspace can verify, also with authentication disabled. */
 export interface Provable extends Identity {
   /** Undefined if the keyspace rejects it. */
   validityIn(auth: AuthState): Validity | undefined;
