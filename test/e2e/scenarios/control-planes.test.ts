@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { countEtcdKeys } from '../../harness/outside-clients.ts';
 import { pause, until } from '../../harness/until.ts';
+import { shareCpuByRequests } from '../cpu-shares.ts';
 import {
   changeCluster,
   createDatabase,
@@ -29,23 +30,34 @@ import { needsMachines } from '../session.ts';
 import { readSecret } from '../tls-checks.ts';
 
 const COUNT = 20;
-/** A kube-apiserver exits if its first minute is short of CPU. */
-const STARTING_MAX = 2;
+/** More at once would starve each other, and the database. */
+const BATCH_SIZE = 2;
 const OTHER_NAMESPACE = 'team-a';
 /** About one write per second to each control plane. */
 const PACE_MS = 4_000;
+/**
+ * The workers offer eight cores, and the requests divide the two real ones. With less, a data pod
+ * stalls for seconds when all API servers reconnect to it at once.
+ */
+const CPU = { database: '1400m', tenant: '30m' };
 const MEASURE_MS = 30_000;
 const WAIT = { withinMs: 300_000, pollMs: 3_000 };
 
 test('twenty control planes outlast the loss of a pod and a volume', needsMachines(), (context) =>
   withEvidence(context, async () => {
     const host = await readNodeAddress();
-    await createDatabase({ prophetPods: 1, dataPods: 3, cpu: '500m', tls: await outsideTls(host) });
+    await createDatabase({
+      prophetPods: 1,
+      dataPods: 3,
+      cpu: CPU.database,
+      tls: await outsideTls(host),
+    });
     const port = await exposeDatabase();
     const tenants = await createTenants(`https://${host}:${port}`);
     const planes = await inBatches(tenants, HostedControlPlane.startApiServer);
     await checkIsolation(tenants, { host, port });
     await inBatches(planes, (plane) => plane.startLoad({ paceMs: PACE_MS }));
+    await shareCpuByRequests();
     await reportUsage(context);
 
     await killPod(await readBusiestStore());
@@ -67,7 +79,7 @@ async function createTenants(loadBalancer: string): Promise<readonly Tenant[]> {
   const tenants = Array.from({ length: COUNT }, (_, index) => ({
     keyspace: `plane-${index}`,
     namespace: index % 2 === 0 ? NAMESPACE : OTHER_NAMESPACE,
-    cpu: '75m', // The four workers offer eight cores to forty such pods and the database.
+    cpu: CPU.tenant,
     ...(index % 3 === 0 && { endpoint: loadBalancer }),
   }));
   for (const { keyspace, namespace } of tenants) await applyKeyspace(keyspace, namespace);
@@ -166,7 +178,7 @@ async function finishLoads(
   context: TestContext,
   planes: readonly HostedControlPlane[],
 ): Promise<void> {
-  const reports = await Promise.all(planes.map((one) => one.finishLoad({ diagnostic: () => {} })));
+  const reports = await inBatches(planes, (plane) => plane.finishLoad({ diagnostic: () => {} }));
   const sumOf = (field: 'acknowledged' | 'events' | 'failures'): number =>
     reports.reduce((sum, report) => sum + report[field], 0);
   const longestMs = Math.max(...reports.map(({ longestOutageMs }) => longestOutageMs));
@@ -181,8 +193,8 @@ async function inBatches<Item, Result>(
   start: (item: Item) => Promise<Result>,
 ): Promise<readonly Result[]> {
   const results: Result[] = [];
-  for (let first = 0; first < items.length; first += STARTING_MAX) {
-    results.push(...(await Promise.all(items.slice(first, first + STARTING_MAX).map(start))));
+  for (let first = 0; first < items.length; first += BATCH_SIZE) {
+    results.push(...(await Promise.all(items.slice(first, first + BATCH_SIZE).map(start))));
   }
   return results;
 }

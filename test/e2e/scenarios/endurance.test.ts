@@ -18,6 +18,7 @@ import {
   untilStatus,
 } from '../backups.ts';
 import { installChart } from '../chart.ts';
+import { shareCpuByRequests } from '../cpu-shares.ts';
 import {
   allPods,
   applyDatabase,
@@ -28,7 +29,6 @@ import {
   NAMESPACE,
   untilWhole,
 } from '../database.ts';
-import { shareCpuByRequests } from '../endurance/cpu-shares.ts';
 import {
   CERTIFICATE_SECONDS,
   type InjectedFault,

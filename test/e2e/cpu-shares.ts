@@ -1,9 +1,9 @@
 // Docker shares the cores equally among kind's Nodes, whatever their pods request. Two data pods on
 // one Node would get half as much as the others, and stall for longer than an election timeout.
 
-import { quantityOf } from '../../../src/operator/cluster/quantity.ts';
-import { run } from '../command.ts';
-import { look, type Pod } from '../kubernetes.ts';
+import { quantityOf } from '../../src/operator/cluster/quantity.ts';
+import { run } from './command.ts';
+import { look, type Pod } from './kubernetes.ts';
 
 const SHARES_PER_CORE = 1_024;
 /** The kubelet and containerd request nothing. */
