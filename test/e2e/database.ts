@@ -229,10 +229,8 @@ export async function deleteWithVolume(...pods: readonly string[]): Promise<void
 /** Where it can, it kills the process too, which could otherwise hand over its leadership. */
 export async function destroyWithVolume(name: string): Promise<void> {
   const pod = (await dataPods()).find(({ metadata }) => metadata.name === name);
-  const machine = must(pod?.spec.nodeName, `${name} has a machine`);
-  const container = must(pod?.status.containerStatuses?.[0]?.containerID, `${name} runs`);
   await deleteWithVolume(name);
-  if (readSession().ownsMachines) await killProgram(machine, container);
+  if (readSession().ownsMachines) await killProgram(must(pod, `${name} exists`));
 }
 
 /** Returns the store that leads the most shards, excluding the one on the Node `notOn`. */

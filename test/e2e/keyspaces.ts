@@ -5,10 +5,14 @@ import { NAME, NAMESPACE } from './database.ts';
 import { apply, type Condition, kubectl, look } from './kubernetes.ts';
 
 /** Does not wait. */
-export async function applyKeyspace(name: string, namespace = NAMESPACE): Promise<void> {
+export async function applyKeyspace(
+  name: string,
+  namespace = NAMESPACE,
+  spec: object = {},
+): Promise<void> {
   const kind = { apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVKeyspace' };
   const cluster = namespace === NAMESPACE ? NAME : `${NAMESPACE}/${NAME}`;
-  await apply({ ...kind, metadata: { name, namespace }, spec: { cluster } });
+  await apply({ ...kind, metadata: { name, namespace }, spec: { cluster, ...spec } });
 }
 
 /** Resolves with the elapsed milliseconds. */

@@ -1,7 +1,9 @@
 // Faults for the Nodes of a kind cluster, which are containers: a Node can be stopped, or
 // partitioned while it keeps running. The caller must undo each fault.
 
+import { must } from '../../src/lib/kernel/assert.ts';
 import { run } from './command.ts';
+import type { Pod } from './kubernetes.ts';
 
 /** Drops all incoming and outgoing packets of a Node. */
 const CUT = `table inet cut {
@@ -28,8 +30,10 @@ export async function reconnect(name: string): Promise<void> {
 /** The containers that `killProgram` has killed. */
 export const killedContainers = new Set<string>();
 
-/** Sends SIGKILL to a container's process, like the OOM killer. */
-export async function killProgram(machine: string, containerId: string): Promise<void> {
+/** Sends SIGKILL to the process of a pod's first container, like the OOM killer. */
+export async function killProgram({ metadata, spec, status }: Pod): Promise<void> {
+  const machine = must(spec.nodeName, `${metadata.name} has a Node`);
+  const containerId = must(status.containerStatuses?.[0]?.containerID, `${metadata.name} runs`);
   killedContainers.add(containerId);
   const kill = ['ctr', '--namespace', 'k8s.io', 'task', 'kill', '--signal', 'SIGKILL'];
   await run(['docker', 'exec', machine, ...kill, containerId.replace('containerd://', '')]);

@@ -21,7 +21,6 @@ export async function holder(): Promise<string> {
 export async function killLeader(): Promise<string> {
   const leader = await holder();
   const pod = (await operatorPods()).find(({ metadata }) => leader.startsWith(metadata.name));
-  const machine = must(pod?.spec.nodeName, `${leader} is no pod of the operator`);
-  await killProgram(machine, must(pod?.status.containerStatuses?.[0]?.containerID, leader));
+  await killProgram(must(pod, `${leader} is no pod of the operator`));
   return leader;
 }

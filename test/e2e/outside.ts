@@ -17,6 +17,8 @@ import { apply, kubectl } from './kubernetes.ts';
 import { GUIDE, readSecret } from './tls-checks.ts';
 
 const WAIT_MS = 60_000;
+/** Unlike the guide's name, this one selects the keyspace by itself. */
+const KEYSPACE_HOST = 'tenant-etcd.example.com';
 
 /** The address of a Node. Only those of kind are known to be reachable. */
 export async function readNodeAddress(): Promise<string> {
@@ -30,7 +32,7 @@ export async function readNodeAddress(): Promise<string> {
 /** The guide's `spec.tls`, for a client that dials `address`. */
 export async function outsideTls(address: string): Promise<object> {
   const [, { tls }] = await readExamples();
-  return { ...tls, hosts: [...tls.hosts, address] };
+  return { ...tls, hosts: [...tls.hosts, KEYSPACE_HOST, address] };
 }
 
 /** Creates the guide's Service, and resolves with its port on the Nodes. */
@@ -52,7 +54,12 @@ export async function connectFromOutside(host: string): Promise<Client> {
   await untilTrue('an etcd client reaches its keyspace through the NodePort', {
     withinMs: WAIT_MS,
     problem: async () => {
-      for (const name of ['kv.example.com', 'tenant-etcd', `tenant-etcd.${NAMESPACE}`]) {
+      for (const name of [
+        'kv.example.com',
+        KEYSPACE_HOST,
+        'tenant-etcd',
+        `tenant-etcd.${NAMESPACE}`,
+      ]) {
         assert.ok((await countEtcdKeys(entrance, { name, cert, key })) > 0, name);
       }
       return '';

@@ -68,7 +68,11 @@ export async function planRound(): Promise<readonly Fault[]> {
       alerts: RESTART_ALERTS,
       inject: () => kubectl('delete', 'pod', deleted, '-n', NAMESPACE),
     },
-    { name: `kill ${killed}`, alerts: RESTART_ALERTS, inject: () => kill(killed) },
+    {
+      name: `kill ${killed}`,
+      alerts: RESTART_ALERTS,
+      inject: () => readPod(killed).then(killProgram),
+    },
     {
       name: `delete ${wiped} and its volume`,
       wiped,
@@ -116,12 +120,6 @@ function withOperatorKill({ name, inject, ...rest }: Fault): Fault {
       await killLeader();
     },
   };
-}
-
-async function kill(name: string): Promise<void> {
-  const { spec, status } = await readPod(name);
-  const container = must(status.containerStatuses?.[0]?.containerID, `${name} runs`);
-  await killProgram(must(spec.nodeName, `${name} has a Node`), container);
 }
 
 /** The pods of the load and of Prometheus have no controller, so they must stay. */

@@ -116,13 +116,14 @@ async function readBusiestStore(): Promise<Store> {
 /** Kills the process first, so that it hands over no leadership. */
 async function killPod({ name }: Store): Promise<void> {
   const find = async () => (await dataPods()).find(({ metadata }) => metadata.name === name);
-  const { metadata, spec, status } = must(await find(), `${name} exists`);
-  const container = must(status.containerStatuses?.[0]?.containerID, `${name} runs`);
-  await killProgram(must(spec.nodeName, `${name} has a machine`), container);
+  const killed = must(await find(), `${name} exists`);
+  await killProgram(killed);
   await kubectl('delete', 'pod', name, '-n', NAMESPACE);
   await until({ what: `${name} is replaced`, ...WAIT }, async () => {
     const pod = await find();
-    return pod !== undefined && pod.metadata.uid !== metadata.uid && isReady(pod) ? '' : 'its pod';
+    return pod !== undefined && pod.metadata.uid !== killed.metadata.uid && isReady(pod)
+      ? ''
+      : 'its pod';
   });
   await untilWhole(WAIT.withinMs);
 }

@@ -43,7 +43,8 @@ import {
 import { Plots } from '../endurance/plots.ts';
 import { startPrometheusPod } from '../endurance/prometheus.ts';
 import { HostedControlPlane } from '../hosted-control-plane.ts';
-import { apply, kubectl } from '../kubernetes.ts';
+import { applyKeyspace } from '../keyspaces.ts';
+import { kubectl } from '../kubernetes.ts';
 import { finishLoad, withEvidence } from '../load.ts';
 import { LoadPod } from '../load-pod.ts';
 import { killedContainers } from '../machines.ts';
@@ -121,9 +122,7 @@ async function setUp(
     failover: FAILOVER,
   });
   for (const name of KEYSPACES) {
-    const metadata = { name, namespace: NAMESPACE };
-    const spec = { cluster: NAME, quota: '512Mi', retention: '0s' };
-    await apply({ apiVersion: 'matrixkv.io/v1alpha1', kind: 'MatrixKVKeyspace', metadata, spec });
+    await applyKeyspace(name, NAMESPACE, { quota: '512Mi', retention: '0s' });
   }
   await startPrometheusPod(prometheus, undo);
   await authorizeLoad();

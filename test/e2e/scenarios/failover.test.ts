@@ -23,8 +23,7 @@ test('the pod of the busiest leader is deleted', async (context) => {
 test('the process of the busiest leader is killed', needsMachines(), async (context) => {
   await underLoad({ context }, async ({ tell }) => {
     const pod = await busiestPod();
-    const machine = must(pod.spec.nodeName, 'A pod that runs has a machine');
-    await killProgram(machine, must(containerOf(pod), 'A pod that runs has a container'));
+    await killProgram(pod);
     tell(`the pod is ready again after ${seconds(await untilBack(pod, containerOf))}`);
   });
 });
