@@ -81,8 +81,7 @@ export async function endpointsOf(
 ): Promise<Endpoints> {
   const { environment } = context;
   const tlsDirectory = options.tlsDir ?? (environment['MKV_TLS_DIR'] || undefined);
-  const isExplicit = options.endpoint !== undefined || Boolean(environment['MKV_ENDPOINT']);
-  const { list, origin } = await findEndpoints(options, environment);
+  const { list, origin, isExplicit } = await findEndpoints(options, environment);
   const endpoints =
     tlsDirectory === undefined
       ? parseEndpoints(list)
@@ -105,13 +104,13 @@ export async function endpointsOf(
 async function findEndpoints(
   { endpoint }: GlobalOptions,
   { MKV_ENDPOINT: variable, MATRIXKV_CLUSTER_ID: clusterId }: Environment,
-): Promise<{ readonly list: string; readonly origin: NonNullable<Target['origin']> }> {
-  if (endpoint !== undefined) return { list: endpoint, origin: 'given' };
-  if (variable) return { list: variable, origin: 'variable' };
+): Promise<{ readonly list: string } & Required<Pick<Endpoints, 'origin' | 'isExplicit'>>> {
+  if (endpoint !== undefined) return { list: endpoint, origin: 'given', isExplicit: true };
+  if (variable) return { list: variable, origin: 'variable', isExplicit: true };
   const local = await endpointsIn(DEFAULT_DIRECTORY);
-  if (local !== undefined) return { list: local.join(), origin: 'local' };
+  if (local !== undefined) return { list: local.join(), origin: 'local', isExplicit: false };
   // In a node's container, as with `kubectl exec`, the default address is that node's.
-  return { list: DEFAULT_ENDPOINTS, origin: clusterId ? 'given' : 'guessed' };
+  return { list: DEFAULT_ENDPOINTS, origin: clusterId ? 'given' : 'guessed', isExplicit: false };
 }
 
 /** The certificates of the running local cluster are used only for that cluster's own addresses. */

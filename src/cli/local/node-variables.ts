@@ -1,6 +1,7 @@
 // Decides which MATRIXKV_ variables reach the nodes of a local cluster.
 
 import { OPTIONS, type OptionName } from '../../node/config/config-options.ts';
+import { environmentName } from '../../node/config/config-source.ts';
 import type { Environment } from '../output/terminal.ts';
 
 /** The defaults that differ from those of `mkv server`. */
@@ -58,8 +59,7 @@ function isOurs(variable: string): boolean {
 }
 
 function whyIgnored(variable: string): string | undefined {
-  const matches = (option: string): boolean =>
-    variable === `MATRIXKV_${option.toUpperCase().replaceAll('-', '_')}`;
+  const matches = (option: string): boolean => variable === environmentName(option);
   if (!Object.keys(OPTIONS).some(matches)) return '`mkv server --help` lists no such option';
   return Object.entries(CONTROLLED).find(([, options]) => options.some(matches))?.[0];
 }
