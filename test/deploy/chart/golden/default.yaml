@@ -8,10 +8,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   minAvailable: 1
   # A pod that cannot start must not block a Node drain.
@@ -30,10 +30,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -43,10 +43,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters]
@@ -125,10 +125,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -149,10 +149,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [matrixkv.io]
@@ -167,10 +167,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -186,10 +186,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: matrixkv-operator.matrixkv-system}
 subjects:
   - kind: ServiceAccount
@@ -204,10 +204,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: matrixkv-operator.matrixkv-system.nodes}
 subjects:
   - kind: ServiceAccount
@@ -224,10 +224,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -246,10 +246,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator-lease}
 subjects:
   - kind: ServiceAccount
@@ -265,10 +265,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   replicas: 2
   selector:
@@ -282,8 +282,8 @@ spec:
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: matrixkv-operator
         app.kubernetes.io/part-of: matrixkv
-        app.kubernetes.io/version: 0.1.0
-        helm.sh/chart: matrixkv-operator-0.1.0
+        app.kubernetes.io/version: 0.2.0
+        helm.sh/chart: matrixkv-operator-0.2.0
         matrixkv.io/operator: "true"
       annotations:
         kubectl.kubernetes.io/default-container: operator
@@ -299,7 +299,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
-          image: "matrixkv/matrixkv:0.1.0"
+          image: "matrixkv/matrixkv:0.2.0"
           imagePullPolicy: IfNotPresent
           command: [node, /app/dist/operator/main.js]
           env:
@@ -365,10 +365,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -404,10 +404,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   # Fail would block every namespace while the API server cannot resolve the CRD, which lasts up to 30 s
   # after an installation or a restart. The policy for PVCs keeps the data during that time.
@@ -435,10 +435,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   # The API server applies objectSelector before it resolves parameters, so other PVCs never fail.
   failurePolicy: Fail
@@ -483,10 +483,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -510,10 +510,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   policyName: matrixkv-operator.matrixkv-system.deletion-protection
   validationActions: [Deny]
@@ -526,10 +526,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   policyName: matrixkv-operator.matrixkv-system.namespace-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -543,10 +543,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   policyName: matrixkv-operator.matrixkv-system.volume-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -560,10 +560,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   policyName: matrixkv-operator.matrixkv-system.crd-protection
   validationActions: [Deny]
@@ -577,10 +577,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -595,10 +595,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -621,10 +621,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -664,14 +664,14 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: check
-      image: "matrixkv/matrixkv:0.1.0"
+      image: "matrixkv/matrixkv:0.2.0"
       imagePullPolicy: IfNotPresent
       command: [node, /app/dist/operator/install-check.js]
       args:
         - --namespace=matrixkv-system
         - --cluster=test-matrixkv-operator
         - --timeout=4m
-        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.1.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"image":{"pullPolicy":"IfNotPresent","pullSecrets":[]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.1.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"replication":1,"version":"0.1.0"}'
+        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.2.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"image":{"pullPolicy":"IfNotPresent","pullSecrets":[]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.2.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"replication":1,"version":"0.2.0"}'
       resources:
         requests: {cpu: 50m, memory: 64Mi}
       securityContext:

@@ -8,10 +8,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   podSelector:
     matchLabels:
@@ -34,10 +34,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     example.com/role: keeper
 ---
@@ -49,10 +49,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters]
@@ -118,10 +118,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -142,10 +142,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [matrixkv.io]
@@ -160,10 +160,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -179,10 +179,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kv.matrixkv-system}
 subjects:
   - kind: ServiceAccount
@@ -197,10 +197,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kv.matrixkv-system.nodes}
 subjects:
   - kind: ServiceAccount
@@ -217,10 +217,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -239,10 +239,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: kv-lease}
 subjects:
   - kind: ServiceAccount
@@ -258,10 +258,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   replicas: 1
   selector:
@@ -275,8 +275,8 @@ spec:
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: matrixkv-operator
         app.kubernetes.io/part-of: matrixkv
-        app.kubernetes.io/version: 0.1.0
-        helm.sh/chart: matrixkv-operator-0.1.0
+        app.kubernetes.io/version: 0.2.0
+        helm.sh/chart: matrixkv-operator-0.2.0
         matrixkv.io/operator: "true"
         team: storage
       annotations:
@@ -297,7 +297,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
-          image: "registry.example.com/matrixkv:0.1.0-rc.1"
+          image: "registry.example.com/matrixkv:0.2.0-rc.1"
           imagePullPolicy: Always
           command: [node, /app/dist/operator/main.js]
           env:
@@ -377,10 +377,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -416,10 +416,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   # Fail would block every namespace while the API server cannot resolve the CRD, which lasts up to 30 s
   # after an installation or a restart. The policy for PVCs keeps the data during that time.
@@ -447,10 +447,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   # The API server applies objectSelector before it resolves parameters, so other PVCs never fail.
   failurePolicy: Fail
@@ -495,10 +495,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -522,10 +522,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   policyName: kv.matrixkv-system.deletion-protection
   validationActions: [Deny]
@@ -538,10 +538,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   policyName: kv.matrixkv-system.namespace-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -555,10 +555,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   policyName: kv.matrixkv-system.volume-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -572,10 +572,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   policyName: kv.matrixkv-system.crd-protection
   validationActions: [Deny]
@@ -589,10 +589,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -607,10 +607,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -633,10 +633,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -679,14 +679,14 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: check
-      image: "registry.example.com/matrixkv:0.1.0-rc.1"
+      image: "registry.example.com/matrixkv:0.2.0-rc.1"
       imagePullPolicy: Always
       command: [node, /app/dist/operator/install-check.js]
       args:
         - --namespace=matrixkv-system
         - --cluster=test-kv
         - --timeout=90s
-        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.1.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"image":{"pullPolicy":"Always","pullSecrets":[{"name":"registry"}]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.1.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"replication":1,"version":"0.1.0-rc.1"}'
+        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.2.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"image":{"pullPolicy":"Always","pullSecrets":[{"name":"registry"}]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.2.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"replication":1,"version":"0.2.0-rc.1"}'
       resources:
         requests: {cpu: 50m, memory: 64Mi}
       securityContext:

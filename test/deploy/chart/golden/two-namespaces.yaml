@@ -8,10 +8,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   minAvailable: 1
   # A pod that cannot start must not block a Node drain.
@@ -30,10 +30,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -44,10 +44,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters]
@@ -127,10 +127,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters]
@@ -211,10 +211,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -233,10 +233,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator.matrixkv-system}
 subjects:
   - kind: ServiceAccount
@@ -252,10 +252,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator.matrixkv-system}
 subjects:
   - kind: ServiceAccount
@@ -271,10 +271,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator-lease}
 subjects:
   - kind: ServiceAccount
@@ -290,10 +290,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
 spec:
   replicas: 2
   selector:
@@ -307,8 +307,8 @@ spec:
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: matrixkv-operator
         app.kubernetes.io/part-of: matrixkv
-        app.kubernetes.io/version: 0.1.0
-        helm.sh/chart: matrixkv-operator-0.1.0
+        app.kubernetes.io/version: 0.2.0
+        helm.sh/chart: matrixkv-operator-0.2.0
         matrixkv.io/operator: "true"
       annotations:
         kubectl.kubernetes.io/default-container: operator
@@ -321,7 +321,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
-          image: "matrixkv/matrixkv:0.1.0"
+          image: "matrixkv/matrixkv:0.2.0"
           imagePullPolicy: IfNotPresent
           command: [node, /app/dist/operator/main.js]
           env:
@@ -390,8 +390,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/part-of: matrixkv
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: matrixkv-operator-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: matrixkv-operator-0.2.0
     release: prometheus
 spec:
   selector:
@@ -422,8 +422,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/part-of: matrixkv
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: matrixkv-operator-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: matrixkv-operator-0.2.0
     release: prometheus
 spec:
   selector:
@@ -460,8 +460,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/part-of: matrixkv
-    app.kubernetes.io/version: 0.1.0
-    helm.sh/chart: matrixkv-operator-0.1.0
+    app.kubernetes.io/version: 0.2.0
+    helm.sh/chart: matrixkv-operator-0.2.0
     release: prometheus
 spec:
   selector:
@@ -492,10 +492,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -510,10 +510,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -542,10 +542,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.1.0"
+    app.kubernetes.io/version: "0.2.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.1.0
+    helm.sh/chart: matrixkv-operator-0.2.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -585,7 +585,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: check
-      image: "matrixkv/matrixkv:0.1.0"
+      image: "matrixkv/matrixkv:0.2.0"
       imagePullPolicy: IfNotPresent
       command: [node, /app/dist/operator/install-check.js]
       args:
