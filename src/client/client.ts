@@ -76,7 +76,7 @@ import {
 } from './requests.ts';
 import { type ItemScan, ItemStream, scanInParallel, scanPages } from './scan.ts';
 import { SharedPolls } from './shared-polls.ts';
-import { OpenSnapshot, rejectSnapshot, type Snapshot, snapshotPages } from './snapshot.ts';
+import { OpenReadSnapshot, rejectSnapshot, type Snapshot, snapshotPages } from './snapshot.ts';
 import { runTransaction, type Transaction, type TransactionPorts } from './transaction.ts';
 import { Watch, type WatchedRange, type WatchOptions, type WatchPorts } from './watch.ts';
 import { wholePage } from './whole-page.ts';
@@ -337,7 +337,7 @@ export class Client implements AsyncDisposable {
 
   /** Preserves the current state of a range until the snapshot is closed. */
   async snapshot(options: Range & CallOptions = {}): Promise<Snapshot> {
-    return await OpenSnapshot.open(this.#forReads, toKeyRange(options), options);
+    return await OpenReadSnapshot.open(this.#forReads, toKeyRange(options), options);
   }
 
   /**

@@ -34,7 +34,7 @@ export interface Snapshot extends AsyncDisposable {
 }
 
 /** @internal */
-export interface SnapshotPorts {
+export interface ReadSnapshotPorts {
   readonly clock: Clock;
   readonly calls: Calls;
   readonly pageItems: number;
@@ -44,30 +44,30 @@ const RENEW_MS = SNAPSHOT_TTL_MS / 4;
 const CLOSE_MS = 2000;
 
 /** @internal */
-export class OpenSnapshot implements Snapshot {
-  readonly #ports: SnapshotPorts;
+export class OpenReadSnapshot implements Snapshot {
+  readonly #ports: ReadSnapshotPorts;
   readonly #range: KeyRange;
   readonly #token: string;
   readonly #task: Task;
   #closing: Promise<void> | undefined;
 
   static async open(
-    ports: SnapshotPorts,
+    ports: ReadSnapshotPorts,
     range: KeyRange,
     options: CallOptions,
-  ): Promise<OpenSnapshot> {
+  ): Promise<OpenReadSnapshot> {
     const request: TypedRequest<string> = {
       case: 'openSnapshot',
       value: range,
       ...atRange(range),
       read: ({ snapshot }) => snapshot,
     };
-    const snapshot = new OpenSnapshot(ports, range, await ports.calls.send(request, options));
+    const snapshot = new OpenReadSnapshot(ports, range, await ports.calls.send(request, options));
     void snapshot.#keepAlive();
     return snapshot;
   }
 
-  private constructor(ports: SnapshotPorts, range: KeyRange, token: string) {
+  private constructor(ports: ReadSnapshotPorts, range: KeyRange, token: string) {
     this.#ports = ports;
     this.#range = range;
     this.#token = token;
@@ -159,7 +159,7 @@ export class OpenSnapshot implements Snapshot {
 
 /** @internal A scan that fits in one page needs no snapshot. */
 export async function* snapshotPages(
-  ports: SnapshotPorts,
+  ports: ReadSnapshotPorts,
   scan: ScanRequest,
   options: CallOptions,
 ): AsyncGenerator<readonly Item[]> {
@@ -173,7 +173,7 @@ export async function* snapshotPages(
     yield items.map((item) => new Item(item));
     return;
   }
-  const snapshot = await OpenSnapshot.open(ports, scan, options);
+  const snapshot = await OpenReadSnapshot.open(ports, scan, options);
   try {
     yield* snapshot.pages(scan, options);
   } finally {

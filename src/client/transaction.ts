@@ -32,7 +32,7 @@ import { deadlineAfter } from './limits.ts';
 import { ReadSet, type View } from './read-set.ts';
 import { needsFallback, readRequest } from './reads.ts';
 import { commitRequest, getRequest } from './requests.ts';
-import type { SnapshotPorts } from './snapshot.ts';
+import type { ReadSnapshotPorts } from './snapshot.ts';
 import { abortedBy } from './task.ts';
 import { checkOptions, WRITE_CALLS } from './write-options.ts';
 
@@ -55,7 +55,7 @@ export interface Transaction {
 }
 
 /** @internal */
-export interface TransactionPorts extends SnapshotPorts {
+export interface TransactionPorts extends ReadSnapshotPorts {
   readonly random: Random;
   /** The default timeout. */
   readonly timeoutMs: number;

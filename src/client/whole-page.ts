@@ -7,14 +7,14 @@ import { MatrixError } from '../lib/kernel/errors.ts';
 import type { CallOptions } from './item.ts';
 import { deadlineAfter } from './limits.ts';
 import { scanRequest } from './requests.ts';
-import type { SnapshotPorts } from './snapshot.ts';
+import type { ReadSnapshotPorts } from './snapshot.ts';
 
 const FIRST_DELAY_MS = 50;
 const RETRYING_MS_MAX = 5000;
 
 /** Accepts an interrupted page in the end, so that the keys before a lost shard stay readable. */
 export async function wholePage(
-  { clock, calls, timeoutMs }: SnapshotPorts & { readonly timeoutMs: number },
+  { clock, calls, timeoutMs }: ReadSnapshotPorts & { readonly timeoutMs: number },
   scan: ScanRequest,
   options: CallOptions,
 ): Promise<ScanResult> {

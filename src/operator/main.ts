@@ -8,7 +8,7 @@ import { observeProgram, type ProgramObserver } from '../lib/telemetry/program-o
 import { ignoreStraySignals, STOP_SIGNALS } from '../lib/telemetry/signals.ts';
 import { openStandardStreams } from '../lib/telemetry/standard-streams.ts';
 import { readVersion } from '../lib/telemetry/version.ts';
-import { TransferOperator } from './backup/transfer-operator.ts';
+import { BackupOperator } from './backup/backup-operator.ts';
 import { type OperatorConfig, operatorHelp, parseOperatorConfig } from './config.ts';
 import { Controller } from './controller.ts';
 import { DatabaseClient } from './database/database-client.ts';
@@ -69,7 +69,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
       if (lease.isLeader) queue.add(formatKey(key));
     },
     onClusterChange: (cluster, _change, previous) => {
-      transfers.clusterChanged(keyOf(cluster));
+      backups.clusterChanged(keyOf(cluster));
       keyspaces.clusterChanged({ cluster, previous });
     },
   });
@@ -83,7 +83,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     events,
     database,
   });
-  const transfers = new TransferOperator({ ...common, ...config, api, namespaces, events, gauges });
+  const backups = new BackupOperator({ ...common, ...config, api, namespaces, events, gauges });
   const keyspaces = new KeyspaceOperator({
     ...common,
     api,
@@ -109,13 +109,13 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     observer.log.info({ namespaces }, 'Informer caches are synced; waiting for the leader Lease');
     if (!(await lease.acquire())) return;
     for (const key of watches.clusters()) queue.add(formatKey(key));
-    transfers.start();
+    backups.start();
     keyspaces.start();
   });
   await Promise.race([stopped, working.then(() => stopped)]);
   observer.log.info({}, 'Shutting down');
   // Release the Lease only after the queue has stopped, so that no two replicas act at once.
-  await Promise.all([queue.close(), transfers.close(), keyspaces.close()]);
+  await Promise.all([queue.close(), backups.close(), keyspaces.close()]);
   await lease.close();
   await Promise.all([events.close(), watches.close(), server.close()]);
   health.close();

@@ -3,15 +3,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DONE_SHARDS_MAX } from '../../lib/backup/api/snapshot-codec.ts';
-import type { SnapshotService } from '../../lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../lib/backup/api/snapshot-service.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
+import { MemoryClusterSnapshots } from '../../node/server/testing/memory-cluster-snapshots.ts';
 import { startTestServer } from '../../node/server/testing/memory-services.ts';
-import { MemorySnapshots } from '../../node/server/testing/memory-snapshots.ts';
 import { httpSnapshotService } from './http-snapshots.ts';
 
 const ID = '0'.repeat(32);
 const REQUEST = { isPerShard: true, pauseMaxMs: 77 };
-const memory = new MemorySnapshots();
+const memory = new MemoryClusterSnapshots();
 const soon = () => ({ deadline: performance.now() + 60_000 });
 
 /** A node that records its calls, and rejects them with `failure`. */
@@ -21,7 +21,7 @@ async function startNode(failure?: MatrixError) {
     calls.push(call);
     return failure === undefined ? result : Promise.reject(failure);
   };
-  const snapshots: SnapshotService = {
+  const snapshots: ClusterSnapshotService = {
     create: (request) => serve(request, memory.create()),
     read: (request) => serve({ ...request, start: Uint8Array.from(request.start) }, memory.read()),
     renew: (_, doneShardIds) => serve(doneShardIds.length, memory.renew()),

@@ -1,6 +1,6 @@
-// Implements `SnapshotService` over the HTTP API. A call tries each endpoint at most once, starting
-// with the one that succeeded last. An error from a node ends the call, because the caller decides
-// whether to pause the writes again, or to read from another store.
+// Implements `ClusterSnapshotService` over the HTTP API. A call tries each endpoint at most once,
+// starting with the one that succeeded last. An error from a node ends the call, because the caller
+// decides whether to pause the writes again, or to read from another store.
 
 import type { CallOptions } from '../../lib/backup/api/call-options.ts';
 import {
@@ -10,7 +10,7 @@ import {
   decodePage,
   parseSnapshot,
 } from '../../lib/backup/api/snapshot-codec.ts';
-import type { SnapshotService } from '../../lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../lib/backup/api/snapshot-service.ts';
 import { toHex, view } from '../../lib/kernel/bytes.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
@@ -32,7 +32,7 @@ const OLDER_RELEASE =
 export function httpSnapshotService(
   target: Target,
   clock: Clock = new SystemClock(),
-): SnapshotService {
+): ClusterSnapshotService {
   const nodes = new Nodes(target, clock);
   const pathOf = (id: string): string => `${PATH}/${encodeURIComponent(id)}`;
   return {

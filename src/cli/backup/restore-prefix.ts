@@ -4,16 +4,16 @@ import type { Client } from '../../client/connect.ts';
 import type { Entry } from '../../lib/backup/api/entries.ts';
 import { defaultBackupName } from '../../lib/backup/default-backup.ts';
 import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
-import { withHeldBackup } from '../../lib/backup/location/held-backup.ts';
+import { withLockedBackup } from '../../lib/backup/location/reader-lock.ts';
 import { readBackupRange } from '../../lib/backup/read-backup-range.ts';
 import { prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError, EXIT_CODES } from '../exit-codes.ts';
+import { BulkWriter } from '../import-export/bulk-writer.ts';
 import { withClient } from '../key-client.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
-import { BulkWriter } from '../transfer/bulk-writer.ts';
 import { liveClusterId } from './live-cluster.ts';
 import { compareWithLive, describePreview, type Preview, previewToJson } from './preview-prefix.ts';
 import type { CommandResult } from './result-file.ts';
@@ -79,15 +79,17 @@ function withBackupAndCluster<Value>(
   return withStorage({ options, context, label: 'Verifying' }, async (session) => {
     const defaultName = (): Promise<string> =>
       defaultBackupName(session, { preferredClusterId: () => liveClusterId(options, context) });
-    return await withHeldBackup({ ...session, name: options.backup, defaultName }, ({ summary }) =>
-      withClient(options, context, (kv) =>
-        // `withClient` would attribute a failure of the storage to the cluster.
-        work(session, { kv, options: { ...options, backup: summary.name }, terminal }).catch(
-          (error: unknown) => {
-            throw toCliError(error, session.signal);
-          },
+    return await withLockedBackup(
+      { ...session, name: options.backup, defaultName },
+      ({ summary }) =>
+        withClient(options, context, (kv) =>
+          // `withClient` would attribute a failure of the storage to the cluster.
+          work(session, { kv, options: { ...options, backup: summary.name }, terminal }).catch(
+            (error: unknown) => {
+              throw toCliError(error, session.signal);
+            },
+          ),
         ),
-      ),
     );
   });
 }

@@ -170,7 +170,7 @@ test('a command tries the next node if one is unreachable, and fails at once if 
 });
 
 test('a write whose node is lost has an unknown outcome', async () => {
-  const release = node.kv.hold();
+  const release = node.kv.stall();
   const arrived = node.kv.nextCall();
   const late = mkv(['set', 'k', 'v']);
   await arrived;

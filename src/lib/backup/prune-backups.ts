@@ -12,7 +12,7 @@ import { Deleter } from './retention/deleter.ts';
 import { findGarbage } from './retention/find-garbage.ts';
 import {
   type DeleteNamed,
-  describeHold,
+  describeReaderLock,
   type Retention,
   type Selection,
   selectBackups,
@@ -76,10 +76,10 @@ async function prune(options: PruneOptions, locked: Locked): Promise<PruneResult
     chunksKeptBecause === undefined ? await findGarbage(options, { selection, now, graceMs }) : [];
   const known = new Set(namesOf([...kept, ...deleted, ...unreadable]));
   if (options.isDryRun !== true && conflict === undefined) {
-    const { holds } = await deleter.lock.survey(now);
+    const { readers } = await deleter.lock.survey(now);
     // The selection takes time, and a reader may have begun meanwhile.
-    if (holds.some(({ backup }) => namesOf(deleted).includes(backup))) {
-      return await prune(options, { ...locked, holds: [...locked.holds, ...holds] });
+    if (readers.some(({ backup }) => namesOf(deleted).includes(backup))) {
+      return await prune(options, { ...locked, readers: [...locked.readers, ...readers] });
     }
     await deleter.delete(namesOf(deleted).map(manifestObject), known);
     chunksKeptBecause ??= await findLateReader(selection, locked);
@@ -120,11 +120,11 @@ async function isLocation({ store, signal }: BackupContext): Promise<boolean> {
   return false;
 }
 
-function checkUnused({ names }: DeleteNamed, { conflict, holds }: LockSurvey): void {
+function checkUnused({ names }: DeleteNamed, { conflict, readers }: LockSurvey): void {
   if (conflict !== undefined) throw new MatrixError('UNAVAILABLE', describeConflict(conflict));
-  const hold = holds.find(({ backup }) => names.includes(backup));
-  if (hold === undefined) return;
-  const text = `Cannot delete backup ${hold.backup}: ${describeHold(hold)}`;
+  const reader = readers.find(({ backup }) => names.includes(backup));
+  if (reader === undefined) return;
+  const text = `Cannot delete backup ${reader.backup}: ${describeReaderLock(reader)}`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }
 
@@ -146,8 +146,10 @@ async function findLateReader(
   { kept }: Selection,
   { deleter, now }: Locked,
 ): Promise<string | undefined> {
-  const { holds } = await deleter.lock.survey(now);
-  const late = holds.find(({ backup, isRunning }) => isRunning && !namesOf(kept).includes(backup));
+  const { readers } = await deleter.lock.survey(now);
+  const late = readers.find(
+    ({ backup, isRunning }) => isRunning && !namesOf(kept).includes(backup),
+  );
   if (late === undefined) return undefined;
   return `No chunk is deleted while the deleted backup ${late.backup} is still being read (${late.object}). Prune again when that has ended`;
 }

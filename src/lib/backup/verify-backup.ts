@@ -11,8 +11,8 @@ import {
 } from './format/manifest.ts';
 import { listBackups } from './list-backups.ts';
 import { checkPresent, verifyChunks } from './location/chunks.ts';
-import { withHeldBackup } from './location/held-backup.ts';
 import type { BackupChoice } from './location/manifests.ts';
+import { withLockedBackup } from './location/reader-lock.ts';
 import { cancellable } from './tasks/cancellation.ts';
 
 const REPAIR_ADVICE =
@@ -26,7 +26,7 @@ export interface VerifiedBackup extends BackupSummary {
 /** Throws BackupError at the first missing or corrupt object. */
 export function verifyBackup(options: BackupChoice): Promise<VerifiedBackup> {
   return cancellable(options.signal, () =>
-    withHeldBackup(options, async (manifest) => {
+    withLockedBackup(options, async (manifest) => {
       const chunks = chunksOf(manifest);
       await checkPresent(options, chunks)
         .then(() => verifyChunks(options, chunks))

@@ -19,7 +19,7 @@ const BLOCK_BYTES = 4096;
 const HASHED_BYTES_MAX = 1024 * 1024;
 const GZIP_MAGIC = Uint8Array.of(0x1f, 0x8b);
 
-export class SnapshotReader {
+export class EtcdSnapshotReader {
   /** The SHA-256 of the database, in hexadecimal. */
   readonly hash: string;
   /** Whether the file ends with that hash. */

@@ -21,7 +21,7 @@ import {
 } from './etcd-schema.ts';
 
 /** The numbers are upper bounds, except for the revision. */
-export interface SnapshotBounds {
+export interface EtcdSnapshotBounds {
   readonly revision: number;
   readonly keys: number;
   /** The size of the keys as encoded `KeyValue` messages. */
@@ -35,7 +35,7 @@ const LEASE_BYTES_MAX = 8 + 11 + 9;
 const OTHER = { entries: 3, bytes: 128 };
 
 /** Its generators yield the next bytes of the snapshot. */
-export class SnapshotWriter {
+export class EtcdSnapshotWriter {
   /** Excludes the hash at the end, as etcd does. */
   remainingBytes: number;
   readonly #revision: number;
@@ -45,7 +45,10 @@ export class SnapshotWriter {
   #last = { revision: 0, subRevision: 0 };
 
   /** Takes the result of `KeyspaceService.users`. */
-  constructor({ revision, keys, encodedBytes, leases }: SnapshotBounds, users: Uint8Array = EMPTY) {
+  constructor(
+    { revision, keys, encodedBytes, leases }: EtcdSnapshotBounds,
+    users: Uint8Array = EMPTY,
+  ) {
     this.#auth = authBucketsOf(users);
     const auth = [...this.#auth.values()].flat();
     const otherBytes = auth.reduce(

@@ -9,8 +9,8 @@ import { toMapKey, utf8 } from '../kernel/bytes.ts';
 import { generateBytes, SeededRandom } from '../kernel/random.ts';
 import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
 import { KeyspaceAuth } from '../wire/gen/matrixkv/v1/keyspace_pb.ts';
-import { SnapshotReader } from './snapshot-reader.ts';
-import { SnapshotWriter } from './snapshot-writer.ts';
+import { EtcdSnapshotReader } from './snapshot-reader.ts';
+import { EtcdSnapshotWriter } from './snapshot-writer.ts';
 import { fileOf, memberFile } from './testing/sample-files.ts';
 
 const LEASES = [-5n, 7n, 2n ** 62n].map((id) => ({ id, ttlSeconds: 9_000_000_000 }));
@@ -28,7 +28,7 @@ function generateKeys(seed: number, count: number, valueBytesMax: number): Keysp
 
 function write(keys: readonly KeyspaceKey[], revision = 1e13): Buffer {
   const encodedBytes = keys.reduce((sum, one) => sum + KeyValue.encode(one).length, 0);
-  const writer = new SnapshotWriter({ revision, keys: keys.length, encodedBytes, leases: 3 });
+  const writer = new EtcdSnapshotWriter({ revision, keys: keys.length, encodedBytes, leases: 3 });
   const sizeBytes = writer.remainingBytes + 32;
   const ttls = new Map(LEASES.map(({ id, ttlSeconds }) => [id, ttlSeconds]));
   const bytes = Buffer.concat([...writer.start(), ...writer.add(keys), ...writer.finish(ttls)]);
@@ -36,7 +36,7 @@ function write(keys: readonly KeyspaceKey[], revision = 1e13): Buffer {
   return bytes;
 }
 
-const read = (bytes: Uint8Array) => [...new SnapshotReader(fileOf(bytes)).keys()];
+const read = (bytes: Uint8Array) => [...new EtcdSnapshotReader(fileOf(bytes)).keys()];
 const plain = (keys: readonly KeyspaceKey[]) => keys.map((one) => toMapKey(KeyValue.encode(one)));
 
 for (const [count, valueBytesMax] of [
@@ -48,16 +48,16 @@ for (const [count, valueBytesMax] of [
 ] as const)
   test(`${count} keys with values of up to ${valueBytesMax} bytes are read as written`, () => {
     const keys = generateKeys(count, count, valueBytesMax);
-    const reader = new SnapshotReader(fileOf(write(keys)));
+    const reader = new EtcdSnapshotReader(fileOf(write(keys)));
     assert.deepEqual(plain([...reader.keys()].reverse()), plain(keys));
     assert.deepEqual(new Set(reader.leases), new Set(LEASES));
     assert.equal(reader.revision, 1e13);
   });
 
 test('leases are in the order of their bytes, which bbolt needs to find them', () => {
-  const writer = new SnapshotWriter({ revision: 1, keys: 0, encodedBytes: 0, leases: 5 });
+  const writer = new EtcdSnapshotWriter({ revision: 1, keys: 0, encodedBytes: 0, leases: 5 });
   const ttls = new Map([256n, -1n, 9n, -(2n ** 63n), 10n].map((id) => [id, 60]));
-  const { leases } = new SnapshotReader(
+  const { leases } = new EtcdSnapshotReader(
     fileOf(Buffer.concat([...writer.start(), ...writer.finish(ttls)])),
   );
   assert.deepEqual(leases.map(({ id }) => id).reverse(), [9n, 10n, 256n, -(2n ** 63n), -1n]);
@@ -70,9 +70,12 @@ test('users and roles are read as written, up to the limit of a keyspace', () =>
     return KeyspaceAuth.encode({ enabled: true, revision: 9, users, roles: [{ name: 'r' }] });
   };
   const roundTrip = (users: Uint8Array) => {
-    const writer = new SnapshotWriter({ revision: 1, keys: 0, encodedBytes: 0, leases: 0 }, users);
+    const writer = new EtcdSnapshotWriter(
+      { revision: 1, keys: 0, encodedBytes: 0, leases: 0 },
+      users,
+    );
     const bytes = Buffer.concat([...writer.start(), ...writer.finish(new Map())]);
-    return toMapKey(new SnapshotReader(fileOf(bytes)).users());
+    return toMapKey(new EtcdSnapshotReader(fileOf(bytes)).users());
   };
   for (const users of [utf8(''), encode(1), encode(4900)])
     assert.equal(roundTrip(users), toMapKey(users));
@@ -91,7 +94,7 @@ test('the file is hardly larger than its content', () => {
 });
 
 test("the file of a real member has its keys' newest versions, and no deleted ones", () => {
-  const reader = new SnapshotReader(fileOf(memberFile()));
+  const reader = new EtcdSnapshotReader(fileOf(memberFile()));
   const keys = new Map([...reader.keys()].map((one) => [toMapKey(one.key), one]));
   const show = (key: string) => {
     const one = keys.get(key);

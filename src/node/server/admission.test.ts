@@ -38,24 +38,24 @@ test('enter() rejects requests beyond the byte budget, and a rejection reserves 
 
 test('grow() reserves more of the budget, and release() returns all of it', () => {
   const admission = new Admission({ requestsInFlightMax: 10, bodyBytesInFlightMax: 100 });
-  const ticket = admission.enter(0);
-  ticket.grow(60);
-  assert.throws(() => ticket.grow(41), isOverloaded);
-  ticket.grow(40);
+  const allocation = admission.enter(0);
+  allocation.grow(60);
+  assert.throws(() => allocation.grow(41), isOverloaded);
+  allocation.grow(40);
   assert.throws(() => admission.enter(1), isOverloaded);
-  ticket.release();
+  allocation.release();
   admission.enter(100);
 });
 
-test('a ticket returns its bytes only when its last holder releases it', () => {
+test('an allocation returns its bytes only when its last holder releases it', () => {
   const admission = new Admission({ requestsInFlightMax: 1, bodyBytesInFlightMax: 100 });
-  const ticket = admission.enter(1);
-  ticket.retain();
-  ticket.release();
+  const allocation = admission.enter(1);
+  allocation.retain();
+  allocation.release();
   assert.equal(admission.requestsInFlight, 1);
-  ticket.release();
+  allocation.release();
   assert.equal(admission.requestsInFlight, 0);
-  assert.throws(() => ticket.release(), { name: 'AssertionError' });
+  assert.throws(() => allocation.release(), { name: 'AssertionError' });
 });
 
 const KIB = 1024;
@@ -73,8 +73,8 @@ function budget(): { admission: Admission; clock: ManualClock } {
 
 /** Reads a result of this size and queues it, as a server does. Resolves with `ok` or the code. */
 async function get(account: Account, bytes: number): Promise<string> {
-  const ticket = account.enter(0);
-  const reads = must(ticket.reads, 'A ticket of an account has a reservation');
+  const allocation = account.enter(0);
+  const reads = must(allocation.reads, 'An allocation of an account has a reservation');
   const read = async (): Promise<void> => {
     await Promise.resolve();
     reads.check();
@@ -87,7 +87,7 @@ async function get(account: Account, bytes: number): Promise<string> {
   } catch (error) {
     return MatrixError.from(error).code;
   } finally {
-    ticket.release();
+    allocation.release();
   }
 }
 
@@ -192,7 +192,7 @@ test('a read that timed out knows whether its queue was moving', async () => {
   const account = admission.openClient(() => {});
   for (const _ of [1, 2]) await get(account, MIB);
   const ahead = get(account, MIB);
-  const reads = must(account.enter(0).reads, 'A ticket of an account has a reservation');
+  const reads = must(account.enter(0).reads, 'An allocation of an account has a reservation');
   for (const isMoving of [true, false]) {
     const waiting = reads.run(async () => {}, { deadline: clock.now() + 500 });
     if (isMoving) account.sent(MIB);

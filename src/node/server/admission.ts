@@ -19,7 +19,7 @@ import { MatrixError } from '../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER, type Observer } from '../../lib/kernel/observer.ts';
 import { Reservation, type ReservationHost } from './budget/reservation.ts';
 import { ResponsePool, Share, type Waiter } from './budget/response-pool.ts';
-import { Transfer } from './budget/transfer.ts';
+import { StallDetector } from './budget/stall-detector.ts';
 import { DEFAULT_SERVER_LIMITS, WATCHERS_RESERVE_MAX } from './limits.ts';
 
 const RETRY_AFTER_MS = 1000;
@@ -156,14 +156,14 @@ export class Admission {
    * Admits a request of which `bytes` have arrived, or throws OVERLOADED. A peer's request takes no
    * request slot.
    */
-  enter(bytes: number, account?: Account, hasSlot = account?.isPeer !== true): Ticket {
+  enter(bytes: number, account?: Account, hasSlot = account?.isPeer !== true): Allocation {
     const tenant = tenantOf(account);
     if (hasSlot && this.#requests.freeFor(tenant) < 1) {
       throw this.#reject('requests', `${this.requestsInFlight} requests are in flight`);
     }
     this.takeBytes(bytes, { total: bytes, account });
     if (hasSlot) this.#requests.add(tenant, 1);
-    return new Ticket(this, { bytes, account, hasSlot });
+    return new Allocation(this, { bytes, account, hasSlot });
   }
 
   /** Throws OVERLOADED if an announced body would not fit now, so that it need not be sent. */
@@ -171,14 +171,14 @@ export class Admission {
     if (bytes > SMALL_REQUEST_BYTES) this.#check(bytes, account);
   }
 
-  /** Called by a ticket that grows to `total` bytes. Throws OVERLOADED if they do not fit. */
+  /** Called by an allocation that grows to `total` bytes. Throws OVERLOADED if they do not fit. */
   takeBytes(bytes: number, { total, account }: { total: number; account: Account | undefined }) {
     const isExempt = account !== undefined && total <= SMALL_REQUEST_BYTES;
     if (!isExempt) this.#check(bytes, account);
     this.#bytes.add(tenantOf(account), bytes);
   }
 
-  /** Called by a ticket when its last holder releases it. */
+  /** Called by an allocation when its last holder releases it. */
   leave(tenant: string, bytes: number, slot: AbortController | boolean): void {
     if (slot === true) this.#requests.release(tenant, 1);
     else if (slot !== false) this.#removeWatcher(slot);
@@ -187,8 +187,8 @@ export class Admission {
   }
 
   /**
-   * Called by a ticket that exchanges its request slot for a watcher slot. An abort frees the slot
-   * at once, although the poll may still wait for a route.
+   * Called by an allocation that exchanges its request slot for a watcher slot. An abort frees the
+   * slot at once, although the poll may still wait for a route.
    */
   admitWatcher(watcher: AbortController, tenant: string): void {
     if (this.#watchersEnded !== undefined) throw this.#watchersEnded;
@@ -308,8 +308,8 @@ export class Admission {
 export class Account implements ConnectionBudget, ReservationHost {
   readonly clock: Clock;
   readonly share: Share;
-  readonly receiving = new Transfer();
-  readonly #sending = new Transfer();
+  readonly receiving = new StallDetector();
+  readonly #sending = new StallDetector();
   readonly #admission: Admission;
   readonly #disconnect: (() => void) | undefined;
   #anonymous: Account | undefined;
@@ -354,16 +354,16 @@ export class Account implements ConnectionBudget, ReservationHost {
     return user === undefined ? this : this.of(`user ${user}`);
   }
 
-  enter(bytes: number): Ticket {
+  enter(bytes: number): Allocation {
     return this.#admission.enter(bytes, this);
   }
 
   /** Counts memory that belongs to no request yet, and so takes no slot. Throws OVERLOADED. */
-  hold(bytes: number): Ticket {
+  allocate(bytes: number): Allocation {
     return this.#admission.enter(bytes, this, false);
   }
 
-  /** Call this before the request's ticket is released, so that its memory stays counted. */
+  /** Call this before the request's allocation is released, so that its memory stays counted. */
   queued(bytes: number): void {
     if (this.#isClosed) return;
     this.#sending.pending += bytes;
@@ -416,7 +416,7 @@ export class Account implements ConnectionBudget, ReservationHost {
  * The memory of one request. It is reference-counted: the connection and the running operation both
  * hold it, so a client that disconnects does not free the memory of unfinished work.
  */
-export class Ticket implements Admitted {
+export class Allocation implements Admitted {
   /** Undefined for a request without an account. */
   readonly reads: Reservation | undefined;
   readonly #admission: Admission;
@@ -446,7 +446,7 @@ export class Ticket implements Admitted {
 
   /** Counts more memory for this request, or throws OVERLOADED. */
   charge(bytes: number): void {
-    assert(this.#holders > 0, 'A ticket that was released grows');
+    assert(this.#holders > 0, 'An allocation that was released grows');
     const account = this.#account;
     this.#admission.takeBytes(bytes, { total: this.#bytes + bytes, account });
     this.#bytes += bytes;
@@ -471,18 +471,18 @@ export class Ticket implements Admitted {
    * count. A shutdown aborts the controller, with the error for the client as the reason.
    */
   becomeWatcher(abort: AbortController): void {
-    assert(this.#holders > 0 && this.#watcher === undefined, 'A ticket has no request slot');
+    assert(this.#holders > 0 && this.#watcher === undefined, 'An allocation has no request slot');
     this.#admission.admitWatcher(abort, tenantOf(this.#account));
     this.#watcher = abort;
   }
 
   retain(): void {
-    assert(this.#holders > 0, 'A ticket that was released is retained');
+    assert(this.#holders > 0, 'An allocation that was released is retained');
     this.#holders += 1;
   }
 
   release(): void {
-    assert(this.#holders > 0, 'A ticket is released twice');
+    assert(this.#holders > 0, 'An allocation is released twice');
     this.#holders -= 1;
     if (this.#holders > 0) return;
     this.received();

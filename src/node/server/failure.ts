@@ -43,7 +43,8 @@ export interface SafetyNetOptions {
 
 /**
  * The service enforces the deadline itself, because it knows the outcome of a write. The server
- * waits slightly longer, so that a hung service cannot hold a client and its ticket indefinitely.
+ * waits slightly longer, so that a hung service cannot hold a client and its allocation
+ * indefinitely.
  */
 export function startSafetyNet({ clock, timeoutMs, outcome, giveUp }: SafetyNetOptions): Timer {
   return clock.after(timeoutMs + GRACE_MS, () =>

@@ -223,7 +223,7 @@ export function runBatch(
   const ranges = entries.filter((entry) => entry.type === 'check-range');
   if (ranges.length > 0) checkRangeChecks({ writes, ranges });
   checkBatch(writes, limits);
-  context.ticket?.charge(writes.length * BATCH_WRITE_BYTES);
+  context.allocation?.charge(writes.length * BATCH_WRITE_BYTES);
   if (ranges.length === 0 && startedAt === undefined) return kv.batch(writes, context);
   return kv.commit({ writes, ranges, startedAt }, context).then(({ applied, results }) => {
     const byEntry = new Map([...writes, ...ranges].map((entry, at) => [entry, results[at]]));

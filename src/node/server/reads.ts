@@ -40,7 +40,7 @@ export async function runRead(
     if (range.limit > READ_KEYS_MAX) throw invalid(`Limit ${range.limit} exceeds ${READ_KEYS_MAX}`);
     return { ...checkedRange(range), limit: range.limit || SCAN_LIMIT_DEFAULT };
   });
-  context.ticket?.charge(keys.length * BATCH_WRITE_BYTES);
+  context.allocation?.charge(keys.length * BATCH_WRITE_BYTES);
   const result = await kv.read({ ...request, ranges }, context);
   const pages = result.pages.map((page, at) => ({
     ...page,

@@ -152,11 +152,11 @@ test('close() waits for HTTP/1 but not for gRPC, whose calls continue', async ()
   // On this clock the time for closing never runs out.
   const node = await start({ httpClock: new ManualClock() });
   const silent = await sendInParts(node, ['']);
-  const releaseHttp = node.kv.hold();
+  const releaseHttp = node.kv.stall();
   const httpArrived = node.kv.nextCall();
   const overHttp = request(node, '/v1/kv/a', { method: 'PUT', body: 'x' });
   await httpArrived;
-  const releaseGrpc = node.kv.hold();
+  const releaseGrpc = node.kv.stall();
   const grpcArrived = node.kv.nextCall();
   const overGrpc = getOverGrpc(node, 'a');
   await grpcArrived;

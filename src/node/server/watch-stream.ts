@@ -9,7 +9,7 @@ import { isFinal, MatrixError } from '../../lib/kernel/errors.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 import type { KvContext } from '../features/kv/kv-service.ts';
 import { PartialOutageError } from '../features/kv/watch/partial-outage.ts';
-import type { Account, Ticket } from './admission.ts';
+import type { Account, Allocation } from './admission.ts';
 import { Reservation } from './budget/reservation.ts';
 import { toFailure } from './failure.ts';
 import { type Meter, STARTED } from './request-metrics.ts';
@@ -36,7 +36,7 @@ export interface WatchStreamPorts {
 export interface WatchSink {
   readonly account: Account;
   /** The caller holds it until `run` has returned. */
-  readonly ticket: Ticket;
+  readonly allocation: Allocation;
   /** Counts the start of the stream, and a failure that ends it. */
   readonly meter: Meter;
   /** Returns the encoded size. `onSent` is not called if the connection closes first. */
@@ -70,7 +70,7 @@ export class WatchStream {
   /** Sends the first result and all later ones. Resolves with the error that ends the stream. */
   async run(sink: WatchSink): Promise<MatrixError> {
     sink.meter.finished(STARTED);
-    this.#reads = sink.ticket.reads;
+    this.#reads = sink.allocation.reads;
     this.#signal.addEventListener('abort', () => this.#onSent(), { once: true });
     try {
       for (;;) {
@@ -92,7 +92,7 @@ export class WatchStream {
     this.#throwIfAborted();
     const { start, end } = this.#request;
     this.#request = { start, end, token: result.token, waitMs: WAIT_MS };
-    this.#chargeToken(sink.ticket, result.token);
+    this.#chargeToken(sink.allocation, result.token);
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#onSent = resolve;
     const bytes = sink.write(result, resolve);
@@ -101,13 +101,13 @@ export class WatchStream {
     return promise.then(() => sink.account.sent(bytes));
   }
 
-  async #pollWithRetries({ account, ticket }: WatchSink): Promise<void> {
+  async #pollWithRetries({ account, allocation }: WatchSink): Promise<void> {
     const { poller, clock } = this.#ports;
     let giveUpAt: number | undefined;
     for (let backoffMs = BACKOFF_FIRST_MS; ; backoffMs = Math.min(2 * backoffMs, BACKOFF_MAX_MS)) {
       this.#throwIfAborted();
       const budget = new Reservation(account);
-      budget.expansion = ticket.reads?.expansion ?? 1;
+      budget.expansion = allocation.reads?.expansion ?? 1;
       this.#reads = budget;
       const context = { ...this.#context, budget, deadline: clock.now() + WAIT_MS + WORK_MS };
       try {
@@ -125,9 +125,9 @@ export class WatchStream {
   }
 
   /** The stream keeps its token, which grows with the number of shards. */
-  #chargeToken(ticket: Ticket, { length }: string): void {
+  #chargeToken(allocation: Allocation, { length }: string): void {
     if (length <= this.#chargedBytes) return;
-    ticket.charge(length - this.#chargedBytes);
+    allocation.charge(length - this.#chargedBytes);
     this.#chargedBytes = length;
   }
 

@@ -145,7 +145,7 @@ export class NodeStore {
   async #stopWriting(): Promise<void> {
     const { context } = this.store;
     await Promise.all([handOverOnce(context), sleep(context.clock, FINAL_REPORT_MS)]);
-    if (this.disk.isOutOfSpace) this.store.hold();
+    if (this.disk.isOutOfSpace) this.store.suspend();
   }
 
   /** Members of Prophet's group are found by their replica id, all others by their store. */

@@ -2,7 +2,7 @@
 
 import type { PolicyService } from '../../lib/auth/policy-service.ts';
 import type { RestoreService } from '../../lib/backup/api/restore-service.ts';
-import type { SnapshotService } from '../../lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../lib/backup/api/snapshot-service.ts';
 import { installBackup } from '../features/backup/install-backup.ts';
 import { handleBackupCall } from '../features/backup/snapshot/backup-calls.ts';
 import { type InstalledEtcd, installEtcd } from '../features/etcd/install-etcd.ts';
@@ -38,7 +38,7 @@ export class Node extends CoreNode {
   readonly admin: AdminService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
-  readonly snapshots: SnapshotService;
+  readonly snapshots: ClusterSnapshotService;
   /** The memory budget for requests and responses, shared by all protocols. */
   readonly admission: Admission;
   /** Counts the requests of clients, over all protocols. */

@@ -7,9 +7,9 @@ import { isControlledBy } from '../cluster/ownership.ts';
 import { count, list, text } from '../cluster/spec-fields.ts';
 import type { Condition, ContainerState, Job, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
+import type { BackupWorld } from './backup-world.ts';
 import { MKV_CONTAINER } from './mkv-pod.ts';
 import type { Failure, Success } from './resources.ts';
-import type { TransferWorld } from './transfer-world.ts';
 
 export type JobOutcome =
   | { readonly state: 'succeeded'; readonly success: Success }
@@ -25,7 +25,7 @@ export const INCOMPLETE_EXIT_CODE = 11;
 const START_MS = 120_000;
 const MESSAGE_LENGTH_MAX = 2_000;
 
-export function outcomeOf(job: Job, world: TransferWorld): JobOutcome {
+export function outcomeOf(job: Job, world: BackupWorld): JobOutcome {
   const { name } = job.metadata;
   const pods = world.pods.filter((pod) => isControlledBy(pod, job));
   const success = successOf(job, pods);
@@ -67,7 +67,7 @@ function successOf(job: Job, pods: readonly Pod[]): Success | undefined {
 }
 
 /** Whether the Job waits for a pod that cannot start, so that deleting it loses no work. */
-export function cannotStart(job: Job, world: TransferWorld): boolean {
+export function cannotStart(job: Job, world: BackupWorld): boolean {
   const outcome = outcomeOf(job, world);
   if (outcome.state !== 'active' || outcome.failure?.reason !== 'PodNotStarted') return false;
   // The failure may be that of an earlier time.
@@ -163,10 +163,7 @@ export function causeOf(pod: Pod, now: number): Cause | undefined {
 }
 
 /** A Job reports a pod that quota or admission rejects only as an event. */
-function missingPod(
-  job: Job,
-  { pods, now }: Pick<TransferWorld, 'pods' | 'now'>,
-): Cause | undefined {
+function missingPod(job: Job, { pods, now }: Pick<BackupWorld, 'pods' | 'now'>): Cause | undefined {
   const time = createdAt(job);
   const { failed = 0, succeeded = 0 } = job.status ?? {};
   if (pods.length + failed + succeeded > 0 || now - timeOf(time) < START_MS) return undefined;

@@ -9,14 +9,14 @@ import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
 import { CONTAINER_SECURITY, podSecurity } from '../objects/pod-template.ts';
 import { clientSecretName, labelsOf } from './names.ts';
 import { nodeImageOf } from './node-image.ts';
-import type { Resource, S3Location, TransferSpec, VolumeLocation } from './resources.ts';
+import type { CommonSpec, Resource, S3Location, VolumeLocation } from './resources.ts';
 
 export const MKV_CONTAINER = 'mkv';
 const METRICS_PORT = 9090;
 
 export interface MkvPodInput {
   readonly resource: Resource;
-  readonly spec: TransferSpec;
+  readonly spec: CommonSpec;
   readonly cluster: MatrixKVCluster;
   /** The words before the location, and the options after it. */
   readonly command: readonly string[];
@@ -167,7 +167,7 @@ function volumeAccess({ claimName, path }: VolumeLocation, { isReadOnly }: MkvPo
   };
 }
 
-function keyAccess({ encryptionKey }: TransferSpec): Access {
+function keyAccess({ encryptionKey }: CommonSpec): Access {
   if (encryptionKey === undefined) return {};
   const items = [{ key: encryptionKey.key, path: 'key' }];
   return {

@@ -13,7 +13,7 @@ import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
 const APPLICATION = 'matrixkv-backup';
 
 /** The label selector that matches the objects of all backups and restores. */
-export const ALL_TRANSFERS = `${LABELS.name}=${APPLICATION}`;
+export const ALL_WORKLOADS = `${LABELS.name}=${APPLICATION}`;
 
 /** The resource's kind, by the value of the component label. */
 export const RESOURCE_KINDS: ReadonlyMap<string, Kind> = new Map([

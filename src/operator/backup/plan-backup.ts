@@ -9,6 +9,14 @@ import { isCovered } from '../objects/is-covered.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import {
+  adopt,
+  type BackupPlan,
+  type BackupWorld,
+  blockerOf,
+  ownWorkloadOf,
+  REQUEUE_BUSY_MS,
+} from './backup-world.ts';
+import {
   cannotStart,
   describeIncomplete,
   describeSuccess,
@@ -26,24 +34,16 @@ import {
   readBackupSpec,
 } from './resources.ts';
 import { describeStaleness, staleAt } from './staleness.ts';
-import {
-  adopt,
-  blockerOf,
-  ownWorkloadOf,
-  REQUEUE_BUSY_MS,
-  type TransferPlan,
-  type TransferWorld,
-} from './transfer-world.ts';
 import { backupCronJob, isOutdatedRun } from './workloads.ts';
 
-type World = TransferWorld<MatrixKVBackup>;
+type World = BackupWorld<MatrixKVBackup>;
 type History = Pick<BackupStatus, 'lastBackup' | 'lastFailure'>;
 
 const REQUEUE_IDLE_MS = 300_000;
 /** Much longer than a pod takes to terminate on a Node that works. */
 const TERMINATION_MS = 300_000;
 
-export function planBackup(world: World): TransferPlan<MatrixKVBackup> {
+export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   const { resource, cluster, now } = world;
   const cronJob = ownWorkloadOf(world);
   // `kubectl create job --from` also makes the CronJob the controller.

@@ -6,27 +6,27 @@ import { isCovered } from '../objects/is-covered.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { isStopped } from '../status/restore-status.ts';
+import {
+  type BackupPlan,
+  type BackupWorld,
+  blockerOf,
+  ownWorkloadOf,
+  REQUEUE_BUSY_MS,
+} from './backup-world.ts';
 import { causeOf, timeOf } from './job-outcome.ts';
 import { MKV_CONTAINER } from './mkv-pod.ts';
 import { workloadName } from './names.ts';
 import { type MatrixKVBackup, readContinuousSpec } from './resources.ts';
-import {
-  blockerOf,
-  ownWorkloadOf,
-  REQUEUE_BUSY_MS,
-  type TransferPlan,
-  type TransferWorld,
-} from './transfer-world.ts';
 import { followerDeployment } from './workloads.ts';
 
-type World = TransferWorld<MatrixKVBackup>;
+type World = BackupWorld<MatrixKVBackup>;
 
 /** No watch reports a renewed certificate. */
 const REQUEUE_IDLE_MS = 60_000;
 /** A process that crashes again and again is running for a moment each time. */
 const STABLE_MS = 60_000;
 
-export function planContinuous(world: World): TransferPlan<MatrixKVBackup> {
+export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
   const { resource, cluster, certificatesHash = '', now } = world;
   const spec = readContinuousSpec(resource);
   const blocker = blockerOf(world);

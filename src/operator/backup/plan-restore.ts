@@ -9,6 +9,14 @@ import { specHashOf } from '../objects/owned-object.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { acceptsRestore, isStopped } from '../status/restore-status.ts';
+import {
+  adopt,
+  type BackupPlan,
+  type BackupWorld,
+  blockerOf,
+  ownWorkloadOf,
+  REQUEUE_BUSY_MS,
+} from './backup-world.ts';
 import { cannotStart, describeSuccess, outcomeOf, timeOf } from './job-outcome.ts';
 import { workloadName } from './names.ts';
 import {
@@ -21,18 +29,10 @@ import {
 import { describeApplicable, effectOf } from './restore-effect.ts';
 import { receiptOf } from './restore-receipt.ts';
 import { recordedResultOf, recordResult, successIn } from './restore-record.ts';
-import {
-  adopt,
-  blockerOf,
-  ownWorkloadOf,
-  REQUEUE_BUSY_MS,
-  type TransferPlan,
-  type TransferWorld,
-} from './transfer-world.ts';
 import { isForSpecOf, restoreJob } from './workloads.ts';
 
-type World = TransferWorld<MatrixKVRestore>;
-type Plan = TransferPlan<MatrixKVRestore>;
+type World = BackupWorld<MatrixKVRestore>;
+type Plan = BackupPlan<MatrixKVRestore>;
 type Progress = RestoreStatus & { readonly complete: Finding };
 
 export function planRestore(world: World): Plan {

@@ -37,14 +37,14 @@ export interface VolumeLocation {
 }
 
 /** The fields that both kinds have. */
-export interface TransferSpec {
+export interface CommonSpec {
   readonly location: S3Location | VolumeLocation;
   readonly encryptionKey: { readonly secretName: string; readonly key: string } | undefined;
   readonly pod: JsonObject;
 }
 
 /** The fields that scheduled and continuous backups have. */
-export interface SharedBackupSpec extends TransferSpec {
+export interface SharedBackupSpec extends CommonSpec {
   readonly keyspace: string | undefined;
   readonly isSuspended: boolean;
   readonly keep: number;
@@ -60,7 +60,7 @@ export interface ContinuousSpec extends SharedBackupSpec {
   readonly fullEveryMs: number;
 }
 
-export interface RestoreSpec extends TransferSpec {
+export interface RestoreSpec extends CommonSpec {
   readonly backup: string | undefined;
   readonly versionsAbove: number | undefined;
   readonly skipsUsers: boolean;
@@ -99,17 +99,17 @@ export interface Failure {
   readonly message: string;
 }
 
-interface TransferStatus {
+interface CommonStatus {
   readonly observedGeneration?: number;
   readonly lastFailure?: Failure;
   readonly conditions?: readonly ClusterCondition[];
 }
 
-export interface BackupStatus extends TransferStatus {
+export interface BackupStatus extends CommonStatus {
   readonly lastBackup?: Success;
 }
 
-export interface RestoreStatus extends TransferStatus {
+export interface RestoreStatus extends CommonStatus {
   readonly phase?: 'Pending' | 'Running' | 'Completed' | 'Failed';
   /** When the first Job was created. A Job that is younger replaces a deleted one. */
   readonly startedAt?: string;
@@ -149,7 +149,7 @@ export function keyspaceNameOf({ spec = {} }: Resource): string | undefined {
 /** Throws an Error that names the field if the spec is invalid. */
 export function readRestoreSpec({ spec = {} }: MatrixKVRestore): RestoreSpec {
   return {
-    ...readTransferSpec(spec, 'source'),
+    ...readCommonSpec(spec, 'source'),
     backup: text(spec, 'backup'),
     versionsAbove: count(spec, 'versionsAbove'),
     skipsUsers: spec['skipUsers'] === true,
@@ -171,7 +171,7 @@ function readKeyspaceChoice(spec: JsonObject): KeyspaceChoice | undefined {
 
 function readSharedBackupSpec(spec: JsonObject): SharedBackupSpec {
   return {
-    ...readTransferSpec(spec, 'destination'),
+    ...readCommonSpec(spec, 'destination'),
     keyspace: text(spec, 'keyspace'),
     isSuspended: spec['suspend'] === true,
     keep: count(spec, 'keep') ?? fail('The spec lacks keep'),
@@ -179,7 +179,7 @@ function readSharedBackupSpec(spec: JsonObject): SharedBackupSpec {
   };
 }
 
-function readTransferSpec(spec: JsonObject, location: 'destination' | 'source'): TransferSpec {
+function readCommonSpec(spec: JsonObject, location: 'destination' | 'source'): CommonSpec {
   const key = spec['encryptionKey'];
   return {
     location: readLocation(part(spec, location)),
@@ -190,7 +190,7 @@ function readTransferSpec(spec: JsonObject, location: 'destination' | 'source'):
   };
 }
 
-function readLocation(location: JsonObject): TransferSpec['location'] {
+function readLocation(location: JsonObject): CommonSpec['location'] {
   const { s3 } = location;
   if (!isObject(s3)) {
     const claim = part(location, 'persistentVolumeClaim');

@@ -7,11 +7,11 @@ import { text } from '../cluster/spec-fields.ts';
 import type { Job } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { type Finding, yes } from '../status/finding.ts';
+import type { BackupWorld } from './backup-world.ts';
 import { exitOf, timeOf } from './job-outcome.ts';
 import { keyspaceNameOf, type MatrixKVRestore } from './resources.ts';
-import type { TransferWorld } from './transfer-world.ts';
 
-type World = TransferWorld<MatrixKVRestore>;
+type World = BackupWorld<MatrixKVRestore>;
 
 /** `unconfirmed`: no pod has a result, and the cluster does not report a restore yet. */
 export type RestoreEffect = 'restored' | 'already-restored' | 'unconfirmed' | 'unknown';

@@ -4,9 +4,9 @@
 import { parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 import { text } from '../cluster/spec-fields.ts';
 import { hashOf } from '../objects/hash.ts';
+import type { MetadataPatch } from './backup-world.ts';
 import { backupIn } from './job-outcome.ts';
 import type { MatrixKVRestore, Success } from './resources.ts';
-import type { MetadataPatch } from './transfer-world.ts';
 
 const ANNOTATION = 'matrixkv.io/restored';
 

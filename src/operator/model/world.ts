@@ -1,4 +1,4 @@
-// An immutable snapshot of everything that one reconcile knows about a cluster. It is the only
+// The observed state: everything that one reconcile knows about a cluster. It is the only
 // input of `plan.ts`, so every decision can be covered by a table-driven test.
 
 import type { Restore } from '../../lib/api/admin/activity.ts';

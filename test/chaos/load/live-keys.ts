@@ -35,7 +35,7 @@ interface LiveKey {
 }
 
 /** A call in flight. */
-export interface Ticket {
+export interface PendingCall {
   readonly key: LiveKey;
   readonly id: number;
 }
@@ -62,14 +62,14 @@ export class LiveKeys {
     return this.#at(slot).name;
   }
 
-  begin(slot: number, call: { readonly process: number; readonly action: Action }): Ticket {
+  begin(slot: number, call: { readonly process: number; readonly action: Action }): PendingCall {
     const key = this.#at(slot);
     key.pending += 1;
     key.operations += 1;
     return { key, id: key.history.begin({ ...call, key: key.name }) };
   }
 
-  end({ key, id }: Ticket, ending: Ending): void {
+  end({ key, id }: PendingCall, ending: Ending): void {
     key.history.end(id, ending);
     key.pending -= 1;
     const operation = must(key.history.operations()[id], `There is an operation ${id}`);

@@ -58,9 +58,9 @@ export class LoadClient {
     const version = seen?.key === key ? seen.version : undefined;
     const action = randomAction(random, { value: counters.value(), version });
     unavailability.asked(slot, now());
-    const ticket = keys.begin(slot, { process: this.#process, action });
+    const pending = keys.begin(slot, { process: this.#process, action });
     const ending = await this.#perform({ ...how, key, action });
-    keys.end(ticket, ending);
+    keys.end(pending, ending);
     unavailability.ended(slot, { nowMs: now(), isSuccess: ending.type === 'ok' });
     count(action.type, ending.type);
     if (ending.type === 'ok') this.#seen.set(slot, { key, version: versionIn(ending.result) });

@@ -9,7 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// round mirrors TransferHistory in src/lib/verify/invariants/transfers-check.ts.
+// round mirrors BankHistory in src/lib/verify/invariants/bank-check.ts.
 type round struct{ Operations []call }
 
 type call struct {

@@ -6,23 +6,23 @@ import { type Result, runMkv } from '../../../src/cli/testing/run-mkv.ts';
 import { encodeEntries } from '../../../src/lib/backup/api/entries.ts';
 import type {
   ClusterSnapshot,
-  SnapshotPage,
+  ClusterSnapshotPage,
 } from '../../../src/lib/backup/api/snapshot-service.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { MemoryClusterSnapshots } from '../../../src/node/server/testing/memory-cluster-snapshots.ts';
 import { type MemoryNode, startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
-import { MemorySnapshots } from '../../../src/node/server/testing/memory-snapshots.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 
 const MANY = Array.from({ length: 102 }, (_, at) => `many/${1000 + at}`);
 const BACKED_UP = ['a/changed', 'a/deleted', 'a/same', 'a/z', ...MANY];
 const LIVE = { 'a/added': 'new', 'a/changed': 'new', 'a/same': 'old' };
 
-class Snapshots extends MemorySnapshots {
+class Snapshots extends MemoryClusterSnapshots {
   override async create(): Promise<ClusterSnapshot> {
     return { ...(await super.create()), takenAt: Date.now() };
   }
 
-  override async read(): Promise<SnapshotPage> {
+  override async read(): Promise<ClusterSnapshotPage> {
     const entries = BACKED_UP.map((key) => ({ key: utf8(key), value: utf8('old') }));
     return { entries: encodeEntries(entries), hasMore: false };
   }

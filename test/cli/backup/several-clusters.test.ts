@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, test } from 'node:test';
 import { type Result, runMkv } from '../../../src/cli/testing/run-mkv.ts';
 import type { ClusterSnapshot } from '../../../src/lib/backup/api/snapshot-service.ts';
+import { MemoryClusterSnapshots } from '../../../src/node/server/testing/memory-cluster-snapshots.ts';
 import { type MemoryNode, startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
-import { MemorySnapshots } from '../../../src/node/server/testing/memory-snapshots.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 
 /** The id that the node reports for itself. */
 const LIVE = 'c-1';
 
-class SnapshotsOfAnyCluster extends MemorySnapshots {
+class SnapshotsOfAnyCluster extends MemoryClusterSnapshots {
   clusterId = LIVE;
 
   override async create(): Promise<ClusterSnapshot> {

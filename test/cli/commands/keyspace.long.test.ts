@@ -13,7 +13,7 @@ import type {
   KeyspaceCursor,
   KeyspaceKey,
 } from '../../../src/lib/api/keyspace/keyspace-service.ts';
-import { SnapshotWriter } from '../../../src/lib/etcd-snapshot/snapshot-writer.ts';
+import { EtcdSnapshotWriter } from '../../../src/lib/etcd-snapshot/snapshot-writer.ts';
 import { memberFile } from '../../../src/lib/etcd-snapshot/testing/sample-files.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
@@ -246,7 +246,7 @@ test('a copy from a file names the quota that all its keys need', async (context
   context.after(() => removeDirectory(directory));
   const revisions = { createRevision: 1, modRevision: 1, version: 1 };
   const keys = [...'abcd'].map((key) => ({ ...keyOf(key, 'v'.repeat(2 ** 20 - 1)), ...revisions }));
-  const writer = new SnapshotWriter({ revision: 1, keys: 4, encodedBytes: 5e6, leases: 0 });
+  const writer = new EtcdSnapshotWriter({ revision: 1, keys: 4, encodedBytes: 5e6, leases: 0 });
   const file = join(directory, 'large.db');
   await writeFile(file, [...writer.start(), ...writer.add(keys), ...writer.finish(new Map())]);
   await fails(copy('large', '--from', file, '--quota', '1MiB'), 1, /the keys need 4 MiB:/);

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BulkWriter } from '../../../src/cli/transfer/bulk-writer.ts';
+import { BulkWriter } from '../../../src/cli/import-export/bulk-writer.ts';
 import type { Entry } from '../../../src/lib/backup/api/entries.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { NodeCluster } from '../../node/cluster/node-cluster.ts';

@@ -40,7 +40,7 @@ let file: string;
 
 beforeEach(async () => {
   node = await startMemoryNode();
-  directory = await mkdtemp(join(tmpdir(), 'mkv-transfer-'));
+  directory = await mkdtemp(join(tmpdir(), 'mkv-import-'));
   file = join(directory, 'keys.jsonl');
 });
 afterEach(async () => {

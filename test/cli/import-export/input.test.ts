@@ -5,8 +5,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { ENTRY_JSON_BYTES_MAX } from '../../../src/cli/transfer/entry-json.ts';
-import { JsonLinesReader } from '../../../src/cli/transfer/json-lines.ts';
+import { ENTRY_JSON_BYTES_MAX } from '../../../src/cli/import-export/entry-json.ts';
+import { JsonLinesReader } from '../../../src/cli/import-export/json-lines.ts';
 import { toMapKey, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { readInput } from './read-input.ts';
 

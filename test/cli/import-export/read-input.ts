@@ -1,8 +1,8 @@
 // Reads the input of an import without a cluster.
 
 import { Readable } from 'node:stream';
-import { ImportInput, type InputOptions } from '../../../src/cli/transfer/import-input.ts';
-import { InputError } from '../../../src/cli/transfer/input-error.ts';
+import { ImportInput, type InputOptions } from '../../../src/cli/import-export/import-input.ts';
+import { InputError } from '../../../src/cli/import-export/input-error.ts';
 import { toMapKey } from '../../../src/lib/kernel/bytes.ts';
 
 export interface ReadResult {

@@ -13,7 +13,7 @@ import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { certificatesIn } from '../../../src/lib/tls/pem.ts';
-import { TransferOperator } from '../../../src/operator/backup/transfer-operator.ts';
+import { BackupOperator } from '../../../src/operator/backup/backup-operator.ts';
 import type { MatrixKVCluster } from '../../../src/operator/cluster/custom-resource.ts';
 import { Controller } from '../../../src/operator/controller.ts';
 import { DatabaseClient, type Fetch } from '../../../src/operator/database/database-client.ts';
@@ -156,7 +156,7 @@ export class Scenario {
     const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
     const gauges = { replace: this.gauges.set.bind(this.gauges) };
     const optional = { ...common, api, events, gauges, observer, namespaces };
-    const transfers = new TransferOperator({ ...optional, ...images });
+    const backups = new BackupOperator({ ...optional, ...images });
     const database = new DatabaseClient((url, request) => this.#respond(new URL(url), request));
     const keyspaces = new KeyspaceOperator({
       ...optional,
@@ -172,7 +172,7 @@ export class Scenario {
       mayReadNodes: true,
       onChange: (key) => isListed && queue.add(formatKey(key)),
       onClusterChange: (cluster, _change, previous) => {
-        transfers.clusterChanged(keyOf(cluster));
+        backups.clusterChanged(keyOf(cluster));
         keyspaces.clusterChanged({ cluster, previous });
       },
     });
@@ -187,14 +187,14 @@ export class Scenario {
       database,
     });
     const close = async (): Promise<void> => {
-      await Promise.all([queue.close(), transfers.close(), keyspaces.close()]);
+      await Promise.all([queue.close(), backups.close(), keyspaces.close()]);
       await watches.close();
       api.close();
     };
     this.#operator = { queue, close };
     await watches.start();
     isListed = true;
-    if (withBackups) transfers.start();
+    if (withBackups) backups.start();
     if (withKeyspaces) keyspaces.start();
     for (const key of watches.clusters()) queue.add(formatKey(key));
   }

@@ -1,7 +1,7 @@
 // Fuzzes the reader of etcd's files. A member's file has no hash, so changes reach all its checks.
 
 import fc from 'fast-check';
-import { SnapshotReader } from '../../../src/lib/etcd-snapshot/snapshot-reader.ts';
+import { EtcdSnapshotReader } from '../../../src/lib/etcd-snapshot/snapshot-reader.ts';
 import { fileOf, memberFile } from '../../../src/lib/etcd-snapshot/testing/sample-files.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';
 import { mutatedBytes } from '../mutations.ts';
@@ -26,7 +26,7 @@ export const ETCD_SNAPSHOTS: readonly Target[] = [
   bytesDecoder('etcd-snapshot', {
     samples: [SAMPLE],
     input: fc.oneof({ arbitrary: changedInPlace, weight: 20 }, mutatedBytes([SAMPLE])),
-    decode: (bytes) => [...new SnapshotReader(fileOf(bytes)).keys()],
+    decode: (bytes) => [...new EtcdSnapshotReader(fileOf(bytes)).keys()],
     isRejection: isDecodeError,
   }),
 ];

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { parseEntryObject } from '../../../src/cli/transfer/entry-json.ts';
-import { InputError } from '../../../src/cli/transfer/input-error.ts';
+import { parseEntryObject } from '../../../src/cli/import-export/entry-json.ts';
+import { InputError } from '../../../src/cli/import-export/input-error.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { readInput } from '../../cli/import-export/read-input.ts';
 import { bytesDecoder } from '../decoder.ts';

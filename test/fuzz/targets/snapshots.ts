@@ -6,11 +6,11 @@ import {
   parseSnapshot,
   snapshotToJson,
 } from '../../../src/lib/backup/api/snapshot-codec.ts';
-import { MemorySnapshots } from '../../../src/node/server/testing/memory-snapshots.ts';
+import { MemoryClusterSnapshots } from '../../../src/node/server/testing/memory-cluster-snapshots.ts';
 import { bytesDecoder, isDecodeError, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';
 
-const service = new MemorySnapshots();
+const service = new MemoryClusterSnapshots();
 
 export const SNAPSHOTS: readonly Target[] = [
   textDecoder('cluster-snapshot', {

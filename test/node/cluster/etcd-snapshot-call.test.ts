@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SnapshotReader } from '../../../src/lib/etcd-snapshot/snapshot-reader.ts';
+import { EtcdSnapshotReader } from '../../../src/lib/etcd-snapshot/snapshot-reader.ts';
 import { fileOf } from '../../../src/lib/etcd-snapshot/testing/sample-files.ts';
 import { compareBytes, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { KeyValue } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
@@ -37,7 +37,9 @@ async function stalledSnapshot(keyspace = 'k') {
   const finish = async () => {
     resume();
     await cluster.settle(snapshot.ended);
-    return new SnapshotReader(fileOf(Buffer.concat(snapshot.responses.map(({ blob }) => blob))));
+    return new EtcdSnapshotReader(
+      fileOf(Buffer.concat(snapshot.responses.map(({ blob }) => blob))),
+    );
   };
   return { ...snapshot, finish };
 }

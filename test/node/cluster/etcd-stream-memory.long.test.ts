@@ -13,7 +13,7 @@ import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { Election } from '../../../src/lib/wire/gen/etcd/election_pb.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
-import { SnapshotCalls } from '../../../src/node/features/etcd/api/snapshot-calls.ts';
+import { EtcdSnapshotCalls } from '../../../src/node/features/etcd/api/snapshot-calls.ts';
 import { runBudgeted } from '../../../src/node/features/etcd/etcd-call.ts';
 import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
 import { GrpcSink } from '../../../src/node/features/etcd/server/grpc-sink.ts';
@@ -120,7 +120,7 @@ test('a JSON client that stalls holds one page of a snapshot, and its turn for a
   await create('large');
   for (let key = 0; key < 24; key += 1) await put(`${key}`, new Uint8Array(1e6), target);
   const send = t.mock.method(JsonStream.prototype, 'send');
-  const run = t.mock.method(SnapshotCalls.prototype, 'snapshot');
+  const run = t.mock.method(EtcdSnapshotCalls.prototype, 'snapshot');
   const { response, close } = openJson('maintenance/snapshot', {}, target.keyspace);
   t.after(close);
   void response.then((body) => body.on('error', () => {}));
@@ -170,8 +170,8 @@ test('a keyspace is served over gRPC while another holds all request slots', asy
   const session = connect(`http://127.0.0.1:${listener.port}`);
   t.after(() => session.destroy());
   const hostile = admission.openClient(() => {}, 'hostile');
-  const tickets = Array.from({ length: limits.requestsInFlightMax }, () => hostile.enter(0));
-  t.after(() => tickets.map((ticket) => ticket.release()));
+  const allocations = Array.from({ length: limits.requestsInFlightMax }, () => hostile.enter(0));
+  t.after(() => allocations.map((allocation) => allocation.release()));
   const statusOf = async (keyspace: string) => {
     const path = `/${KV.typeName}/Range`;
     const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc' };

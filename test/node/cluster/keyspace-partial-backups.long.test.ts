@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
-import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
 import { basesOf } from '../../../src/lib/backup/continuous/periods.ts';
 import { createBackup } from '../../../src/lib/backup/create/create-backup.ts';
 import { defaultBackupName } from '../../../src/lib/backup/default-backup.ts';
@@ -175,7 +175,7 @@ test('a native shard that has lost its quorum leaves a backup of the keyspaces',
 
 test('backups without the native keys count as those of the cluster', async () => {
   const create = () => Promise.reject(new MatrixError('UNAVAILABLE', 'No leader'));
-  const snapshots = { ...cluster.member('n4').node.snapshots, create } as SnapshotService;
+  const snapshots = { ...cluster.member('n4').node.snapshots, create } as ClusterSnapshotService;
   const ofK = await nameOf(source.backUpOnly(['k']));
   const lastCopy = await nameOf(source.backUp());
   const incomplete = await nameOf(source.backUp({ snapshots }));

@@ -81,9 +81,9 @@ for (const way of ALL_WAYS) {
 
   test(`${way}: a request that admission control rejects is an untimed failure`, async (context) => {
     const { node, url, shown } = await serve(context);
-    const tickets = Array.from({ length: 4 }, () => node.admission.enter(0));
+    const allocations = Array.from({ length: 4 }, () => node.admission.enter(0));
     await send(url, way, PUT);
-    for (const ticket of tickets) ticket.release();
+    for (const allocation of allocations) allocation.release();
     assert.deepEqual(shown('requests_total'), { [`${protocol} put OVERLOADED`]: 1 });
     assert.deepEqual(shown('request_seconds_count'), {});
     assert.deepEqual(Object.keys(shown('admission_rejections_total')), ['requests']);

@@ -4,8 +4,8 @@
 import { decodeEntries } from '../../../src/lib/backup/api/entries.ts';
 import type {
   ClusterSnapshot,
-  SnapshotRequest,
-  SnapshotShard,
+  ClusterSnapshotRequest,
+  ClusterSnapshotShard,
 } from '../../../src/lib/backup/api/snapshot-service.ts';
 import { keyAfter, utf8, view } from '../../../src/lib/kernel/bytes.ts';
 import type { BackupRequest } from '../../../src/lib/wire/gen/matrixkv/v1/backup_pb.ts';
@@ -59,7 +59,7 @@ export class SnapshotCluster {
   }
 
   /** Does not run the cluster, like `split` and `put`. */
-  begin(name = 'n1', request: Partial<SnapshotRequest> = {}): Promise<ClusterSnapshot> {
+  begin(name = 'n1', request: Partial<ClusterSnapshotRequest> = {}): Promise<ClusterSnapshot> {
     const { node, context } = this.at(name);
     const created = node.snapshots.create(
       { isPerShard: false, pauseMaxMs: 5000, ...request },
@@ -70,7 +70,7 @@ export class SnapshotCluster {
   }
 
   /** Begins a snapshot on n1, and runs until it sends the calls of this phase to other nodes. */
-  async beginUntil(phase: Phase, request: Partial<SnapshotRequest> = {}) {
+  async beginUntil(phase: Phase, request: Partial<ClusterSnapshotRequest> = {}) {
     const { interference } = this;
     interference.heldPhase = phase;
     const created = this.begin('n1', request);
@@ -108,7 +108,7 @@ export class SnapshotCluster {
     return node.kv.put({ key: utf8(key), value: utf8(value) }, context);
   }
 
-  create(name = 'n1', request: Partial<SnapshotRequest> = {}): Promise<ClusterSnapshot> {
+  create(name = 'n1', request: Partial<ClusterSnapshotRequest> = {}): Promise<ClusterSnapshot> {
     return this.nodes.settle(this.begin(name, request));
   }
 
@@ -119,7 +119,7 @@ export class SnapshotCluster {
 
   /** Reads each shard from `storeId`, or else from its best store. */
   async content(
-    { id, shards }: { readonly id: string; readonly shards: readonly SnapshotShard[] },
+    { id, shards }: { readonly id: string; readonly shards: readonly ClusterSnapshotShard[] },
     { storeId: chosen, name = 'n1' }: { readonly storeId?: number; readonly name?: string } = {},
   ): Promise<Content> {
     const content: Content = {};

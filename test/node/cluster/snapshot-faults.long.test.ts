@@ -9,7 +9,7 @@ import {
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { NOOP_OBSERVER, type Observer } from '../../../src/lib/kernel/observer.ts';
 import { dataKey } from '../../../src/node/core/storage/keys.ts';
-import { OPEN_SNAPSHOTS_MAX } from '../../../src/node/features/backup/snapshot/open-snapshots.ts';
+import { OPEN_SNAPSHOTS_MAX } from '../../../src/node/features/backup/snapshot/cluster-snapshots.ts';
 import { SnapshotCluster } from './snapshot-cluster.ts';
 
 const KEYS = ['a', 'b', 'c'];

@@ -293,12 +293,12 @@ test("a read of a local history counts against the budget before the next watche
     },
   );
   const polls = Array.from({ length: 30 }, () => {
-    const ticket = admission.openClient(() => {}).enter(0);
+    const allocation = admission.openClient(() => {}).enter(0);
     const request = { ...only('a'), token, waitMs: 0 };
     return begin(
-      (kv, context) => kv.watch(request, { ...context, budget: ticket.reads }),
+      (kv, context) => kv.watch(request, { ...context, budget: allocation.reads }),
       'n1',
-    ).finally(() => ticket.release());
+    ).finally(() => allocation.release());
   });
   for (const { events } of await cluster.settle(Promise.all(polls))) assert.equal(events.length, 1);
   assert.deepEqual(counted.slice(0, 4), [0, 1, 2, 3]);

@@ -30,7 +30,7 @@ for (const protocol of ['HTTP', 'gRPC', 'frames'] as const) {
       frames: async () =>
         Object.keys(await operate({ address, carrier: 'frames', frames, answerCount: 1 })).join(),
     }[protocol];
-    const release = node.kv.hold();
+    const release = node.kv.stall();
     const calls = Array.from({ length: BATCHES }, send);
     const first = await Promise.race(calls);
     release();

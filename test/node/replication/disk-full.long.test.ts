@@ -116,7 +116,7 @@ test('lesson 16: a held store stops writing, and catches up when it resumes', as
   assert.equal(handed.length, 1);
   await cluster.until(() => cluster.leader(1)?.node !== node, 'it has handed over');
   await cluster.leaderOf(1);
-  node.store.hold();
+  node.store.suspend();
   await cluster.run(100);
   const before = node.disk.writes;
   for (let n = 0; n < 20; n += 1) assert.equal(await write(cluster, `k${n}`, 'v'), 'done');
@@ -134,7 +134,7 @@ test('lesson 16: a held store stops writing, and catches up when it resumes', as
 test('a leader that is held before it has transferred its leadership loses it', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
-  node.store.hold();
+  node.store.suspend();
   assertDiskFull(await write(cluster, 'b', undefined), /disk of store \d is exhausted/);
   const others = followersOf(cluster, node);
   const isLedElsewhere = (): boolean =>
@@ -147,7 +147,7 @@ test('a leader that is held before it has transferred its leadership loses it', 
 test('a held store can be stopped', async () => {
   const cluster = await threeStores();
   const { node } = await cluster.leaderOf(1);
-  node.store.hold();
+  node.store.suspend();
   const late = node.store.writeDurably([]);
   late.catch(() => {});
   await cluster.settle(node.store.stop());

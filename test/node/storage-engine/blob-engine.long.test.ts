@@ -18,13 +18,13 @@ import {
   openRecord,
 } from '../../../src/node/core/storage/checksum.ts';
 import type { Engine, ScanOptions, WriteOperation } from '../../../src/node/core/storage/engine.ts';
+import type { SpareBytes } from '../../../src/node/core/storage/engine-snapshot-space.ts';
 import {
   blobListKey,
   blobUsageKey,
   dataKey,
   identKey,
 } from '../../../src/node/core/storage/keys.ts';
-import type { SpareBytes } from '../../../src/node/core/storage/snapshot-space.ts';
 import { engineSuite } from '../../../src/node/core/storage/testing/engine-suite.ts';
 import { MemoryEngine, MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { until } from '../../harness/until.ts';

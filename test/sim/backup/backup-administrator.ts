@@ -2,7 +2,7 @@
 // builds on the chunks of the one before. The last one starts after the faults, and must succeed.
 
 import type { Entry } from '../../../src/lib/backup/api/entries.ts';
-import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
 import { createBackup } from '../../../src/lib/backup/create/create-backup.ts';
 import { readBackupRange } from '../../../src/lib/backup/read-backup-range.ts';
 import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
@@ -114,7 +114,7 @@ export class BackupAdministrator implements Actor {
   }
 
   /** Varies the pause, and adds the duration of each successful `create` to `spans`. */
-  #timed(snapshots: SnapshotService, spans: Span[]): SnapshotService {
+  #timed(snapshots: ClusterSnapshotService, spans: Span[]): ClusterSnapshotService {
     const { history, random } = this.#context;
     return {
       ...snapshots,

@@ -4,7 +4,7 @@
 
 import type { CallOptions } from '../../../src/lib/backup/api/call-options.ts';
 import type { RestoreService } from '../../../src/lib/backup/api/restore-service.ts';
-import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { type Clock, every } from '../../../src/lib/kernel/clock.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
@@ -46,7 +46,7 @@ export class CommandProcess {
   readonly #killed = Promise.withResolvers<Exit<never>>();
   #calls = 0;
 
-  readonly snapshots: SnapshotService = {
+  readonly snapshots: ClusterSnapshotService = {
     create: (request, options) => this.#call(options, (at, o) => at.snapshots.create(request, o)),
     read: (request, options) => this.#call(options, (at, o) => at.snapshots.read(request, o)),
     renew: (id, done, options) => this.#call(options, (at, o) => at.snapshots.renew(id, done, o)),

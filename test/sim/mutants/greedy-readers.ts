@@ -33,7 +33,11 @@ export const GREEDY_READERS: readonly Mutant[] = [
     name: 'snapshots-unshared',
     text: 'All users count as one against the limit on snapshots',
     edits: [
-      { file: 'node/features/kv/reads/snapshots.ts', replace: 'call.credential?.user', by: "''" },
+      {
+        file: 'node/features/kv/reads/read-snapshots.ts',
+        replace: 'call.credential?.user',
+        by: "''",
+      },
     ],
     scenario: 'hoarded-snapshots',
     check: /One user holds all snapshots/,

@@ -258,7 +258,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     text: 'A backup omits the locked writes of committed transactions',
     edits: [
       {
-        file: 'node/features/backup/snapshot/open-snapshots.ts',
+        file: 'node/features/backup/snapshot/cluster-snapshots.ts',
         replace: 'names.has(nameOf(transaction))',
         by: 'false',
       },

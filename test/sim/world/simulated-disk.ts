@@ -13,11 +13,11 @@ import { between, chance, fork, type Random } from '../../../src/lib/kernel/rand
 import { BlobEngine } from '../../../src/node/core/storage/blob-engine/blob-engine.ts';
 import { decodePointer } from '../../../src/node/core/storage/blob-engine/blob-records.ts';
 import type { Engine, EngineEntry, WriteOperation } from '../../../src/node/core/storage/engine.ts';
+import { spareBytesOf } from '../../../src/node/core/storage/engine-snapshot-space.ts';
 import { writeCounterKey } from '../../../src/node/core/storage/keys.ts';
 import { readPosition } from '../../../src/node/core/storage/logged-engine/log-position.ts';
 import { LoggedEngine } from '../../../src/node/core/storage/logged-engine/logged-engine.ts';
 import { readPages } from '../../../src/node/core/storage/read-pages.ts';
-import { spareBytesOf } from '../../../src/node/core/storage/snapshot-space.ts';
 import { SortedMap } from '../../../src/node/core/storage/sorted-map.ts';
 import { MemoryEngine, MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { kindOfRecord, type RecordKind } from '../faults/record-kinds.ts';

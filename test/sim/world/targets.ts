@@ -2,7 +2,7 @@
 
 import type { PolicyService } from '../../../src/lib/auth/policy-service.ts';
 import type { RestoreService } from '../../../src/lib/backup/api/restore-service.ts';
-import type { SnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
 import type { Clock } from '../../../src/lib/kernel/clock.ts';
 import type { InstalledEtcd } from '../../../src/node/features/etcd/install-etcd.ts';
 import type { KvService } from '../../../src/node/features/kv/kv-service.ts';
@@ -35,6 +35,6 @@ export interface Endpoint {
 }
 
 export interface BackupServices {
-  readonly snapshots: SnapshotService;
+  readonly snapshots: ClusterSnapshotService;
   readonly restore: RestoreService;
 }

@@ -12,7 +12,7 @@ import { etcdSource } from './etcd-source.ts';
 import { type EtcdOptions, etcdTargetOf, keyspaceTargetOf } from './etcd-target.ts';
 import { moveFromEtcd, moveToEtcd } from './move/moves.ts';
 import type { MoveOptions } from './move/run-move.ts';
-import { SnapshotFile } from './snapshot-file.ts';
+import { EtcdSnapshotFile } from './snapshot-file.ts';
 
 export interface CopyRequest extends Omit<Copy, 'etcd'> {
   /** The value of `--from` or `--to`. */
@@ -38,7 +38,7 @@ export async function copyFrom(
   if (isFile) {
     if (move !== undefined || request.options.fromKeyspace !== undefined)
       throw new CliError('usage', '--follow and --from-keyspace need an address, and not a file');
-    using file = new SnapshotFile(location);
+    using file = new EtcdSnapshotFile(location);
     return await copyFromEtcd({ ...request, etcd: file }, settings);
   }
   using etcd = await connect(request);

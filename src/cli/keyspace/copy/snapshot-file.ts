@@ -4,7 +4,7 @@ import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 
 import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceContent, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { truncated } from '../../../lib/etcd-snapshot/bbolt-reader.ts';
-import { SnapshotReader } from '../../../lib/etcd-snapshot/snapshot-reader.ts';
+import { EtcdSnapshotReader } from '../../../lib/etcd-snapshot/snapshot-reader.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
 import { counted } from '../../../lib/kernel/quantity.ts';
@@ -17,12 +17,12 @@ const NOT_A_FILE =
   "it is not a regular file: name a snapshot on disk, or a member's member/snap/db";
 const IN_USE = 'it is being written: stop its etcd, or use `etcdctl snapshot save`';
 
-export class SnapshotFile implements ImportSource, Disposable {
+export class EtcdSnapshotFile implements ImportSource, Disposable {
   readonly #warnings: string[] = [];
   readonly #path: string;
   readonly #descriptor: number;
   readonly #stats: Stats;
-  readonly #reader: SnapshotReader;
+  readonly #reader: EtcdSnapshotReader;
   readonly #leaseIds: ReadonlySet<bigint>;
   readonly #size = { sizeBytes: 0, keyBytes: 0 };
   #keys = 0;
@@ -124,7 +124,7 @@ export class SnapshotFile implements ImportSource, Disposable {
   }
 }
 
-export function usersInSnapshot(reader: SnapshotReader, source: string): Uint8Array {
+export function usersInSnapshot(reader: EtcdSnapshotReader, source: string): Uint8Array {
   try {
     return reader.users();
   } catch (error) {
@@ -134,7 +134,10 @@ export function usersInSnapshot(reader: SnapshotReader, source: string): Uint8Ar
   }
 }
 
-export function readerOf(descriptor: number, size = fstatSync(descriptor).size): SnapshotReader {
+export function readerOf(
+  descriptor: number,
+  size = fstatSync(descriptor).size,
+): EtcdSnapshotReader {
   const read = (offset: number, bytes: Buffer): Buffer => {
     const { length } = bytes;
     for (let done = 0; done < length; ) {
@@ -144,7 +147,7 @@ export function readerOf(descriptor: number, size = fstatSync(descriptor).size):
     }
     return bytes;
   };
-  return new SnapshotReader({ size, read });
+  return new EtcdSnapshotReader({ size, read });
 }
 
 function unreadable(path: string, error: unknown): CliError {

@@ -1,13 +1,13 @@
 // Counts a snapshot page against the memory budget of the node that sends it (ADR 0037).
 
 import type { ReadBudget, WaitLimit } from '../../kernel/budget.ts';
-import type { SnapshotPage } from './snapshot-service.ts';
+import type { ClusterSnapshotPage } from './snapshot-service.ts';
 
 /** May call `read` again, once there is memory for a page that did not fit. */
 export function readWithinBudget(
-  read: () => Promise<SnapshotPage>,
+  read: () => Promise<ClusterSnapshotPage>,
   { budget, ...limit }: WaitLimit & { readonly budget?: ReadBudget | undefined },
-): Promise<SnapshotPage> {
+): Promise<ClusterSnapshotPage> {
   if (budget === undefined) return read();
   return budget.run(async () => {
     const page = await read();

@@ -14,7 +14,11 @@ import {
 import { base64In, toBase64 } from './base64.ts';
 import { containsTtl } from './entries.ts';
 import { policyToJson, readPolicyJson } from './policy-json.ts';
-import type { ClusterSnapshot, SnapshotPage, SnapshotShard } from './snapshot-service.ts';
+import type {
+  ClusterSnapshot,
+  ClusterSnapshotPage,
+  ClusterSnapshotShard,
+} from './snapshot-service.ts';
 
 /** The most shard ids in one request to renew a snapshot. */
 export const DONE_SHARDS_MAX = 50_000;
@@ -50,26 +54,26 @@ export function parseSnapshot(text: string): ClusterSnapshot {
 }
 
 /** An older `mkv` would report a page with TTLs as truncated, so the node names the real cause. */
-export function checkClientReads(page: SnapshotPage, headers: JsonObject): void {
+export function checkClientReads(page: ClusterSnapshotPage, headers: JsonObject): void {
   if (headers[ACCEPT_TTLS_HEADER] === 'true' || !containsTtl(page.entries)) return;
   const text = 'The cluster has keys with a TTL, which this mkv cannot back up: use a newer mkv';
   throw new MatrixError('UNSUPPORTED', text);
 }
 
 /** The entries follow their length, so that a truncated body is never mistaken for a page. */
-export function encodePage({ entries, hasMore }: SnapshotPage): Uint8Array {
+export function encodePage({ entries, hasMore }: ClusterSnapshotPage): Uint8Array {
   return new ByteWriter(PAGE_HEADER_BYTES + entries.length).bool(hasMore).bytes(entries).finish();
 }
 
 /** The entries are a view of `bytes`. Throws DecodeError. */
-export function decodePage(bytes: Uint8Array): SnapshotPage {
+export function decodePage(bytes: Uint8Array): ClusterSnapshotPage {
   const reader = new ByteReader(bytes);
   const page = { hasMore: reader.bool(), entries: reader.bytes() };
   reader.end();
   return page;
 }
 
-function readShard(json: JsonObject): SnapshotShard {
+function readShard(json: JsonObject): ClusterSnapshotShard {
   const { storeIds } = json;
   if (!Array.isArray(storeIds) || storeIds.length === 0 || !storeIds.every(Number.isSafeInteger)) {
     throw new Error('"storeIds" is not a non-empty array of integers');

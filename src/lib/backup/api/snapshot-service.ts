@@ -6,11 +6,11 @@ import type { KeyRange } from '../../kernel/bytes.ts';
 import type { ShardId, StoreId } from '../../kernel/ids.ts';
 import type { CallOptions } from './call-options.ts';
 
-export interface SnapshotService {
+export interface ClusterSnapshotService {
   /** Makes one attempt. It fails with UNAVAILABLE, and keeps nothing, if a shard did not pause. */
-  create(request: SnapshotRequest, options: CallOptions): Promise<ClusterSnapshot>;
+  create(request: ClusterSnapshotRequest, options: CallOptions): Promise<ClusterSnapshot>;
   /** Fails with NOT_FOUND if that store has lost the snapshot. Another store may still have it. */
-  read(request: PageRequest, options: CallOptions): Promise<SnapshotPage>;
+  read(request: PageRequest, options: CallOptions): Promise<ClusterSnapshotPage>;
   /** Extends the lease on every reachable store, and frees the shards that have been read. */
   renew(id: string, doneShardIds: readonly ShardId[], options: CallOptions): Promise<void>;
   /** Idempotent. An unreachable store frees its part when the lease expires. */
@@ -23,7 +23,7 @@ export const SNAPSHOT_LEASE_MS = 60_000;
 /** The highest `pauseMaxMs`. */
 export const PAUSE_MS_MAX = 30_000;
 
-export interface SnapshotRequest {
+export interface ClusterSnapshotRequest {
   /** Pauses no writes. Each shard is then consistent in itself, but from its own moment. */
   readonly isPerShard: boolean;
   /** The longest time for which a shard pauses its writes. */
@@ -44,12 +44,12 @@ export interface ClusterSnapshot {
   /** An upper bound on how long any shard paused its writes. */
   readonly pauseMs: number;
   /** In key order. They cover all keys, without gaps or overlaps. */
-  readonly shards: readonly SnapshotShard[];
+  readonly shards: readonly ClusterSnapshotShard[];
   /** Read just before the pause. */
   readonly policy: Policy;
 }
 
-export interface SnapshotShard extends KeyRange {
+export interface ClusterSnapshotShard extends KeyRange {
   readonly shardId: ShardId;
   /** The highest version that the shard had assigned. */
   readonly lastVersion: number;
@@ -72,7 +72,7 @@ export interface PageRequest {
   readonly start: Uint8Array;
 }
 
-export interface SnapshotPage {
+export interface ClusterSnapshotPage {
   /**
    * In key order, as `encodeEntries` writes them, and without leased keys. Empty only if the shard
    * has no more keys.

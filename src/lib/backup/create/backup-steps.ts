@@ -29,7 +29,7 @@ import { backOff } from '../tasks/retried-call.ts';
 import { ChunkUploader, type UploadCounts } from './chunk-uploader.ts';
 import { RateLimiter } from './rate-limiter.ts';
 import { checkSnapshotTime } from './snapshot-time.ts';
-import type { Transfer } from './store-chunks.ts';
+import type { UploadContext } from './store-chunks.ts';
 
 const PRUNE_WAIT_MS_MAX = 3_600_000;
 
@@ -54,7 +54,7 @@ export interface BackupResult extends Readonly<UploadCounts> {
 export interface LockedLocation {
   /** Oldest first. */
   readonly backups: readonly BackupSummary[];
-  readonly transfer: Omit<Transfer, 'advance'>;
+  readonly upload: Omit<UploadContext, 'advance'>;
   /** `newest` is the backup that the new one must follow. */
   checkTime(takenAt: number, newest: BackupSummary | undefined): void;
   commit(content: Omit<Origin, 'name'> & ManifestBody): Promise<BackupResult>;
@@ -81,7 +81,7 @@ export function withLockedLocation<Result>(
       };
       return await work({
         backups,
-        transfer: { ...options, uploader, limiter, chunkBytes, onRead },
+        upload: { ...options, uploader, limiter, chunkBytes, onRead },
         checkTime(takenAt, newest) {
           if (options.skipClockCheck === true) return;
           const storageNow = clock.wallNow() + storageAheadMs;

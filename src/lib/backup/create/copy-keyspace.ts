@@ -15,7 +15,7 @@ import { type ChunkContent, Chunker } from '../format/chunker.ts';
 import { encodeKeyspaceKeys, encodeKeyspaceLeases } from '../format/keyspace-entries.ts';
 import { ALL_KEYS, type BackupKeyspace } from '../format/manifest-body.ts';
 import { callWithRetries, type RetriedCall } from '../tasks/retried-call.ts';
-import { storeChunks, type Transfer } from './store-chunks.ts';
+import { storeChunks, type UploadContext } from './store-chunks.ts';
 
 const ATTEMPTS_MAX = 4;
 /** It outlasts several elections, and is how long a lost keyspace delays a backup. */
@@ -32,7 +32,7 @@ const CALLER_CODES: readonly ErrorCode[] = [
 /** The shortest TTL that a keyspace grants. */
 const ENDED_LEASE_TTL_SECONDS = 2;
 
-export interface KeyspaceCopy extends Transfer {
+export interface KeyspaceCopy extends UploadContext {
   readonly keyspaces: KeyspaceService;
 }
 
@@ -173,7 +173,7 @@ function readPage(
   }).catch(rethrowAsChange);
 }
 
-function chunkerFor({ chunkBytes, key }: Transfer): Chunker {
+function chunkerFor({ chunkBytes, key }: UploadContext): Chunker {
   return new Chunker({ range: ALL_KEYS, chunkBytes, seed: key?.boundarySeed ?? 0 });
 }
 

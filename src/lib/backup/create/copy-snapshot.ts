@@ -4,18 +4,18 @@
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { SnapshotShard } from '../api/snapshot-service.ts';
+import type { ClusterSnapshotShard } from '../api/snapshot-service.ts';
 import { type ChunkContent, Chunker } from '../format/chunker.ts';
 import type { BackupShard } from '../format/manifest-body.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { ShardReader } from './shard-reader.ts';
-import type { SnapshotContext, SnapshotLease } from './snapshot-lease.ts';
-import { storeChunks, type Transfer } from './store-chunks.ts';
+import type { ClusterSnapshotContext, ClusterSnapshotLease } from './snapshot-lease.ts';
+import { storeChunks, type UploadContext } from './store-chunks.ts';
 
 const SHARDS_MAX = 4;
 
-export interface Copy extends SnapshotContext, Transfer {
-  readonly lease: SnapshotLease;
+export interface Copy extends ClusterSnapshotContext, UploadContext {
+  readonly lease: ClusterSnapshotLease;
   /** The shards of the cluster's newest backup. */
   readonly previous: readonly BackupShard[];
 }
@@ -53,7 +53,7 @@ export async function copySnapshot(copy: Copy): Promise<CopiedShards> {
 }
 
 function unchangedShard(
-  shard: SnapshotShard,
+  shard: ClusterSnapshotShard,
   previousByTag: ReadonlyMap<string, BackupShard>,
 ): BackupShard | undefined {
   const previous = shard.tags.map((tag) => previousByTag.get(tag)).find(Boolean);
@@ -64,7 +64,7 @@ function unchangedShard(
   return isSameRange ? previous : undefined;
 }
 
-async function* readChunks(copy: Copy, shard: SnapshotShard): AsyncIterable<ChunkContent> {
+async function* readChunks(copy: Copy, shard: ClusterSnapshotShard): AsyncIterable<ChunkContent> {
   const { lease, limiter, chunkBytes, key, signal } = copy;
   const reader = new ShardReader(copy, { snapshotId: lease.snapshot.id, shard });
   const chunker = new Chunker({ range: shard, chunkBytes, seed: key?.boundarySeed ?? 0 });

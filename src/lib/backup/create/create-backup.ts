@@ -21,12 +21,16 @@ import { copyKeyspaces } from './copy-keyspaces.ts';
 import { copySnapshot } from './copy-snapshot.ts';
 import { copyWithoutNativeKeys } from './create-keyspace-backup.ts';
 import { SnapshotLostError } from './shard-reader.ts';
-import { NoSnapshotError, type SnapshotContext, withSnapshot } from './snapshot-lease.ts';
+import {
+  type ClusterSnapshotContext,
+  NoSnapshotError,
+  withClusterSnapshot,
+} from './snapshot-lease.ts';
 
 const PAUSE_MAX_MS = 5_000;
 const SNAPSHOTS_MAX = 4;
 
-export interface CreateOptions extends BackupOptions, SnapshotContext {
+export interface CreateOptions extends BackupOptions, ClusterSnapshotContext {
   /** Without it, the backup has no keyspaces. */
   readonly keyspaces?: KeyspaceService;
   /** Without it, the backup fails if the native keys are unavailable. */
@@ -64,8 +68,8 @@ async function copyCluster(
   location: LockedLocation,
 ): Promise<CreateResult> {
   const { isPerShard = false, pauseMaxMs = PAUSE_MAX_MS, keyspaces: service } = options;
-  const copy = { ...options, ...location.transfer };
-  const { snapshot, shards, skippedShards, survey, advance } = await withSnapshot(
+  const copy = { ...options, ...location.upload };
+  const { snapshot, shards, skippedShards, survey, advance } = await withClusterSnapshot(
     { ...options, request: { isPerShard, pauseMaxMs } },
     async (lease) => {
       const { snapshot } = lease;

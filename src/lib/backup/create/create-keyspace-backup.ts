@@ -50,7 +50,7 @@ interface Copied {
 export function createKeyspaceBackup(options: KeyspaceBackupOptions): Promise<BackupResult> {
   const names = [...new Set(options.names)].sort();
   return withLockedLocation(options, async (location) => {
-    const copy = { ...options, ...location.transfer, advance: startProgress(options, 0) };
+    const copy = { ...options, ...location.upload, advance: startProgress(options, 0) };
     const copies = new Map<string, Copied>();
     const failures: KeyspaceReadError[] = [];
     const tasks = { items: names, tasksMax: KEYSPACES_MAX, signal: options.signal };
@@ -85,7 +85,7 @@ export async function copyWithoutNativeKeys(
     patienceMs: SURVEY_PATIENCE_MS,
   }).catch(() => throwIfCancelled(options.signal));
   if (survey === undefined) return undefined;
-  const copy = { ...options, ...location.transfer, advance: startProgress(options, 0) };
+  const copy = { ...options, ...location.upload, advance: startProgress(options, 0) };
   const copies = new Map<string, Copied>();
   const { keyspaces, missingKeyspaces } = await copyKeyspaces(
     copy,

@@ -4,33 +4,33 @@
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import type { StoreId } from '../../kernel/ids.ts';
 import {
+  type ClusterSnapshotPage,
+  type ClusterSnapshotShard,
   SNAPSHOT_LEASE_MS,
-  type SnapshotPage,
-  type SnapshotShard,
 } from '../api/snapshot-service.ts';
 import { notify } from '../context.ts';
 import { throwIfCancelled } from '../tasks/cancellation.ts';
 import { backOff, CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
-import { NoSnapshotError, type SnapshotContext } from './snapshot-lease.ts';
+import { type ClusterSnapshotContext, NoSnapshotError } from './snapshot-lease.ts';
 
 /** No store can serve the shard any more. Only a new snapshot helps. */
 export class SnapshotLostError extends NoSnapshotError {
-  constructor(shard: SnapshotShard, cause: MatrixError) {
+  constructor(shard: ClusterSnapshotShard, cause: MatrixError) {
     const text = `No store can serve the snapshot of shard ${shard.shardId}: ${cause.text}`;
     super('UNAVAILABLE', text, { cause });
   }
 }
 
 export class ShardReader {
-  readonly #context: SnapshotContext;
+  readonly #context: ClusterSnapshotContext;
   readonly #snapshotId: string;
-  readonly #shard: SnapshotShard;
+  readonly #shard: ClusterSnapshotShard;
   /** The stores that may still have the snapshot. The first one is asked. */
   readonly #storeIds: StoreId[];
 
   constructor(
-    context: SnapshotContext,
-    { snapshotId, shard }: { readonly snapshotId: string; readonly shard: SnapshotShard },
+    context: ClusterSnapshotContext,
+    { snapshotId, shard }: { readonly snapshotId: string; readonly shard: ClusterSnapshotShard },
   ) {
     this.#context = context;
     this.#snapshotId = snapshotId;
@@ -39,7 +39,7 @@ export class ShardReader {
   }
 
   /** Throws SnapshotLostError. */
-  async read(start: Uint8Array): Promise<SnapshotPage> {
+  async read(start: Uint8Array): Promise<ClusterSnapshotPage> {
     const context = this.#context;
     const { shardId, storeIds } = this.#shard;
     // A store that stays unreachable for this long has let its lease expire.

@@ -5,9 +5,9 @@ import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import type { ShardId } from '../../kernel/ids.ts';
 import {
   type ClusterSnapshot,
+  type ClusterSnapshotRequest,
+  type ClusterSnapshotService,
   SNAPSHOT_LEASE_MS,
-  type SnapshotRequest,
-  type SnapshotService,
 } from '../api/snapshot-service.ts';
 import { type BackupContext, notify } from '../context.ts';
 import { CALL_TIMEOUT_MS, callOptions, callWithRetries } from '../tasks/retried-call.ts';
@@ -19,19 +19,19 @@ const RELEASE_TIMEOUT_MS = 5_000;
 /** Tells unavailable native keys from an unavailable storage. */
 export class NoSnapshotError extends MatrixError {}
 
-export interface SnapshotContext extends BackupContext {
-  readonly snapshots: SnapshotService;
+export interface ClusterSnapshotContext extends BackupContext {
+  readonly snapshots: ClusterSnapshotService;
 }
 
-export interface SnapshotLease {
+export interface ClusterSnapshotLease {
   readonly snapshot: ClusterSnapshot;
   /** Lets the stores free the shard at the next renewal. */
   markDone(shardId: ShardId): void;
 }
 
-export async function withSnapshot<Result>(
-  context: SnapshotContext & { readonly request: SnapshotRequest },
-  use: (lease: SnapshotLease) => Promise<Result>,
+export async function withClusterSnapshot<Result>(
+  context: ClusterSnapshotContext & { readonly request: ClusterSnapshotRequest },
+  use: (lease: ClusterSnapshotLease) => Promise<Result>,
 ): Promise<Result> {
   const { snapshots, clock, request } = context;
   const snapshot = await callWithRetries(context, {

@@ -12,7 +12,7 @@ import type { RateLimiter } from './rate-limiter.ts';
 const UPLOADS_MAX = 2;
 
 /** What all readers of one backup share. */
-export interface Transfer extends BackupContext {
+export interface UploadContext extends BackupContext {
   readonly uploader: ChunkUploader;
   readonly limiter: RateLimiter;
   readonly chunkBytes: number;
@@ -26,19 +26,19 @@ interface ChunkSource {
 }
 
 export async function storeChunks(
-  transfer: Transfer,
+  upload: UploadContext,
   { range, read }: ChunkSource,
 ): Promise<readonly Chunk[]> {
   const chunks: Omit<Chunk, 'end'>[] = [];
-  await runTasks({ tasksMax: UPLOADS_MAX, signal: transfer.signal }, async ({ start, signal }) => {
+  await runTasks({ tasksMax: UPLOADS_MAX, signal: upload.signal }, async ({ start, signal }) => {
     let count = 0;
     for await (const content of read(signal)) {
       const index = count;
       count += 1;
       await start(async () => {
-        const chunk = await transfer.uploader.store({ ...transfer, signal }, content);
+        const chunk = await upload.uploader.store({ ...upload, signal }, content);
         chunks[index] = chunk;
-        transfer.advance(chunk);
+        upload.advance(chunk);
       });
     }
   });

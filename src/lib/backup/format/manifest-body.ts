@@ -39,7 +39,7 @@ export interface ManifestBody {
 
 export interface BackupShard extends KeyRange {
   readonly lastVersion: number;
-  /** See SnapshotShard. */
+  /** See ClusterSnapshotShard. */
   readonly tags: readonly string[];
   readonly chunks: readonly Chunk[];
 }

@@ -15,7 +15,7 @@ export const LOCKS = 'locks/';
 export interface LockName {
   /** The last two name one backup. The lock of a complete restore outlasts its command. */
   readonly kind: 'create' | 'prune' | 'read' | 'restore';
-  /** The backup that a hold protects. */
+  /** The backup that a reader's lock protects. */
   readonly backup?: string;
 }
 
@@ -128,8 +128,8 @@ export function chunkIdOf(object: string): string | undefined {
 export function lockNameOf(object: string): LockName | undefined {
   const { kind, backup } = LOCK.exec(object)?.groups ?? {};
   if (backup === undefined) return kind === 'create' || kind === 'prune' ? { kind } : undefined;
-  const isHold = kind === 'read' || kind === 'restore';
-  return isHold && isBackupName(backup) ? { kind, backup } : undefined;
+  const isReaderLock = kind === 'read' || kind === 'restore';
+  return isReaderLock && isBackupName(backup) ? { kind, backup } : undefined;
 }
 
 export function isTemporaryObject(object: string): boolean {

@@ -1,7 +1,7 @@
 // Keeps a prune from deleting chunks that a running backup reuses, without conditional writes. Each
 // process writes its own lock object and then lists the others, so of two processes at least one
 // sees the other. A prune that sees a backup deletes nothing; a backup that sees a prune waits.
-// A reader's lock protects only one backup (held-backup.ts).
+// A reader's lock protects only one backup (reader-lock.ts).
 //
 // A lock expires unless it is rewritten. Its age is measured on the storage's clock, so the clocks
 // of the processes need not agree. Its holder stops relying on it after half of that time.
@@ -24,10 +24,10 @@ export interface LockSurvey {
   /** An unexpired lock of a backup for a prune, and of a prune for a backup. */
   readonly conflict: string | undefined;
   /** The unexpired locks of readers. */
-  readonly holds: readonly Hold[];
+  readonly readers: readonly ReaderLock[];
 }
 
-export interface Hold {
+export interface ReaderLock {
   readonly backup: string;
   readonly object: string;
   /** False for a restore that was interrupted. */
@@ -130,12 +130,12 @@ export class LocationLock {
     const unexpired = locks.filter((lock) => !isExpiredLock(lock, now));
     const other = this.#name.kind === 'create' ? 'prune' : 'create';
     const conflict = unexpired.find(({ name }) => lockNameOf(name)?.kind === other);
-    const holds = unexpired.flatMap(({ name: object, modifiedAt }) => {
+    const readers = unexpired.flatMap(({ name: object, modifiedAt }) => {
       const backup = lockNameOf(object)?.backup;
       const isRunning = now - modifiedAt <= LOCK_EXPIRY_MS;
       return backup === undefined ? [] : [{ backup, object, isRunning }];
     });
-    return { now, conflict: conflict?.name, holds };
+    return { now, conflict: conflict?.name, readers };
   }
 
   async #refresh(): Promise<void> {

@@ -10,8 +10,8 @@ import { defaultBackupName } from '../default-backup.ts';
 import { type BackupSummary, chunksOf, hasTtls } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
 import { checkPresent } from '../location/chunks.ts';
-import { withHeldBackup } from '../location/held-backup.ts';
 import { requireWholeCluster } from '../location/manifests.ts';
+import { withLockedBackup } from '../location/reader-lock.ts';
 import { cancellable } from '../tasks/cancellation.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { checkKeyspaces, createKeyspaces, loadKeyspaces, openKeyspaces } from './all-keyspaces.ts';
@@ -71,7 +71,7 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoreResult> {
       // The success of a dry run must not release the backup of an unfinished restore.
       ...(options.dryRun !== true && { attempt }),
     };
-    return await withHeldBackup(choice, (manifest) => {
+    return await withLockedBackup(choice, (manifest) => {
       const onBegin = (): void => {
         unfinished = manifest.summary.name;
       };

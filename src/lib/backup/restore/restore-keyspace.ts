@@ -16,7 +16,7 @@ import {
 } from '../format/manifest.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
 import { checkPresent, sizeOf } from '../location/chunks.ts';
-import { type HoldOptions, withHeldBackup } from '../location/held-backup.ts';
+import { type ReaderLockOptions, withLockedBackup } from '../location/reader-lock.ts';
 import { cancellable } from '../tasks/cancellation.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import {
@@ -35,7 +35,7 @@ import { type Choice, checkRestoreId, choiceIn } from './restore-source.ts';
 
 export interface KeyspaceRestoreOptions
   extends ImportContext,
-    Pick<HoldOptions, 'name'>,
+    Pick<ReaderLockOptions, 'name'>,
     Pick<Wanted, 'preferredClusterId'>,
     Pick<ReplayOptions, 'seenBytesMax'>,
     Pick<RestoreOptions, 'target' | 'skipIfRestored' | 'dryRun'> {
@@ -86,7 +86,7 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
       // The success of a dry run must not release the backup of an unfinished restore.
       ...(options.dryRun !== true && { attempt }),
     };
-    return await withHeldBackup(choice, async (manifest) => {
+    return await withLockedBackup(choice, async (manifest) => {
       const keyspace = findKeyspace(manifest, options.keyspace);
       const moment = found?.revision === keyspace.revision ? undefined : found;
       const isReplacement = options.replace === true && existing?.phase === 'open';

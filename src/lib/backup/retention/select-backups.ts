@@ -6,7 +6,7 @@ import { type BackupContext, notify } from '../context.ts';
 import { type BackupSummary, chunksOf, type Manifest } from '../format/manifest.ts';
 import { chosenKeyspaces } from '../format/manifest-scope.ts';
 import { listChunks } from '../location/chunks.ts';
-import type { Hold, LockSurvey } from '../location/lock.ts';
+import type { LockSurvey, ReaderLock } from '../location/lock.ts';
 import { listBackupNames, readManifest, type UnreadableBackup } from '../location/manifests.ts';
 import { InstanceGroups } from './cluster-instances.ts';
 import { LastCopies } from './last-copies.ts';
@@ -37,7 +37,7 @@ export interface Selection {
 /** Manifests are listed after the locks, so a backup shows up in at least one of the two. */
 export async function selectBackups(
   options: BackupContext & Retention,
-  { conflict, holds }: LockSurvey,
+  { conflict, readers }: LockSurvey,
 ): Promise<Selection> {
   const names = await listBackupNames(options);
   const rule = 'names' in options ? deleteNamed(options) : await keepNewest(options);
@@ -62,9 +62,10 @@ export async function selectBackups(
     isAnyReadable = true;
     // A running backup may withdraw its manifest, so that manifest must not displace another.
     const isObsolete = rule.isObsolete(manifest) && conflict === undefined;
-    const hold = isObsolete ? holds.find(({ backup }) => backup === name) : undefined;
-    if (hold !== undefined) notify(options, `Keeping backup ${name}: ${describeHold(hold)}`);
-    const isDeleted = isObsolete && hold === undefined;
+    const reader = isObsolete ? readers.find(({ backup }) => backup === name) : undefined;
+    if (reader !== undefined)
+      notify(options, `Keeping backup ${name}: ${describeReaderLock(reader)}`);
+    const isDeleted = isObsolete && reader === undefined;
     (isDeleted ? deleted : kept).unshift(manifest.summary);
     for (const { id } of chunksOf(manifest)) (isDeleted ? chunksOfDeleted : chunksOfKept).add(id);
   }
@@ -73,7 +74,7 @@ export async function selectBackups(
   return { kept, deleted, unreadable, chunksOfKept, chunksOfDeleted };
 }
 
-export function describeHold({ object, isRunning }: Hold): string {
+export function describeReaderLock({ object, isRunning }: ReaderLock): string {
   return isRunning
     ? `it is being verified or restored (${object})`
     : `an interrupted restore needs it for up to a day. Delete ${object} if you will not resume that restore`;

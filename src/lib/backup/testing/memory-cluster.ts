@@ -14,14 +14,14 @@ import {
   type RestoreStatus,
   SPLIT_KEYS_MAX,
 } from '../api/restore-service.ts';
-import { SNAPSHOT_LEASE_MS, type SnapshotService } from '../api/snapshot-service.ts';
+import { type ClusterSnapshotService, SNAPSHOT_LEASE_MS } from '../api/snapshot-service.ts';
 
 const CALL_MS = 2;
 const PAGE_ENTRIES = 25;
 const COUNT_STEP = 40;
 
 export interface Call {
-  readonly method: keyof SnapshotService | keyof RestoreService;
+  readonly method: keyof ClusterSnapshotService | keyof RestoreService;
   readonly storeId?: number;
 }
 
@@ -75,7 +75,7 @@ export class MemoryCluster {
     if (compareBytes(start, key) < 0) this.shards.splice(index + 1, 0, { start: key, lastVersion });
   }
 
-  readonly snapshots: SnapshotService = {
+  readonly snapshots: ClusterSnapshotService = {
     create: async (_request, options) => {
       await this.#enter({ method: 'create' }, options);
       this.#snapshotCount += 1;

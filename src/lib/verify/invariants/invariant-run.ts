@@ -3,16 +3,16 @@
 import { sleep } from '../../kernel/clock.ts';
 import { between, fork, type Random } from '../../kernel/random.ts';
 import type { Counts } from '../availability.ts';
+import { BankRound } from './bank.ts';
 import { CounterRound } from './counter.ts';
 import { LockRound } from './lock.ts';
 import { MirrorRound } from './mirror.ts';
 import { ReadsRound } from './reads.ts';
 import { Caller, type CallerOptions, type Round, type RoundVerdict } from './round.ts';
-import { TransferRound } from './transfers.ts';
 import type { InvariantName } from './workload-names.ts';
 
 const WORKLOADS = {
-  transfers: { Round: TransferRound, unit: 'transfer' },
+  transfers: { Round: BankRound, unit: 'transfer' },
   lock: { Round: LockRound, unit: 'increment' },
   mirror: { Round: MirrorRound, unit: 'write' },
   counter: { Round: CounterRound, unit: 'increment' },

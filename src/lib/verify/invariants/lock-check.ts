@@ -10,7 +10,7 @@ export interface Counter {
 }
 
 /** One acquisition of the lock. */
-export interface Hold {
+export interface Acquisition {
   readonly token: number;
   readonly requestedMs: number;
   readonly acquiredMs: number;
@@ -23,7 +23,7 @@ export interface Hold {
 }
 
 export interface LockHistory {
-  readonly holds: readonly Hold[];
+  readonly holds: readonly Acquisition[];
   readonly final: Counter | undefined;
 }
 
@@ -34,22 +34,25 @@ export function checkLock({ holds, final }: LockHistory): string | undefined {
 }
 
 /** Responses can be delayed, so only acquisitions that do not overlap have a known order. */
-function checkTokens(ordered: readonly Hold[]): string | undefined {
-  let latest: Hold | undefined;
-  for (const [at, hold] of ordered.entries()) {
-    if (ordered[at - 1]?.token === hold.token) {
-      return `Two holders received fencing token ${hold.token}`;
+function checkTokens(ordered: readonly Acquisition[]): string | undefined {
+  let latest: Acquisition | undefined;
+  for (const [at, acquisition] of ordered.entries()) {
+    if (ordered[at - 1]?.token === acquisition.token) {
+      return `Two holders received fencing token ${acquisition.token}`;
     }
-    if (latest !== undefined && hold.acquiredMs < latest.requestedMs) {
-      return `The fencing token decreased from ${hold.token} to ${latest.token}`;
+    if (latest !== undefined && acquisition.acquiredMs < latest.requestedMs) {
+      return `The fencing token decreased from ${acquisition.token} to ${latest.token}`;
     }
-    if (latest === undefined || hold.requestedMs > latest.requestedMs) latest = hold;
+    if (latest === undefined || acquisition.requestedMs > latest.requestedMs) latest = acquisition;
   }
   return undefined;
 }
 
 /** In token order, each committed increment must have read the value of the previous one. */
-function checkIncrements(ordered: readonly Hold[], final: Counter | undefined): string | undefined {
+function checkIncrements(
+  ordered: readonly Acquisition[],
+  final: Counter | undefined,
+): string | undefined {
   const seen = new Set([...ordered.map(({ read }) => read?.token), final?.token]);
   let counter: Counter = { count: 0, token: 0 };
   for (const { token, read, effect, isStale } of ordered) {

@@ -4,7 +4,7 @@
 import { must } from '../../kernel/assert.ts';
 import { chance, type Random } from '../../kernel/random.ts';
 import type { CheckedLock } from './checked-store.ts';
-import { type Counter, checkLock, type Hold } from './lock-check.ts';
+import { type Acquisition, type Counter, checkLock } from './lock-check.ts';
 import {
   type Caller,
   type Effect,
@@ -21,7 +21,7 @@ const STALE_PERCENT = 10;
 export class LockRound implements Round {
   readonly keys: readonly [lock: string, counter: string];
   readonly #caller: Caller;
-  readonly #holds: Hold[] = [];
+  readonly #acquisitions: Acquisition[] = [];
 
   constructor(caller: Caller, prefixes: readonly string[]) {
     this.#caller = caller;
@@ -41,17 +41,24 @@ export class LockRound implements Round {
     // Acts like a holder that was paused until it had lost the lock.
     const isStale = chance(random, STALE_PERCENT, 100) && (await this.#release(lock));
     const effect = read === undefined ? 'rejected' : await this.#increment(read, lock);
-    this.#holds.push({ token: lock.fencingToken, requestedMs, acquiredMs, read, effect, isStale });
+    this.#acquisitions.push({
+      token: lock.fencingToken,
+      requestedMs,
+      acquiredMs,
+      read,
+      effect,
+      isStale,
+    });
     if (!isStale) await this.#release(lock);
   }
 
   async finish(): Promise<RoundResult> {
     const caller = this.#caller;
     const final = await caller.persist(() => this.#read());
-    const history = { holds: this.#holds, final };
+    const history = { holds: this.#acquisitions, final };
     return {
       verdict: verdictOf(checkLock(history), final === undefined ? caller.obstacle : undefined),
-      acknowledged: this.#holds.filter(({ effect }) => effect === 'applied').length,
+      acknowledged: this.#acquisitions.filter(({ effect }) => effect === 'applied').length,
       history,
     };
   }

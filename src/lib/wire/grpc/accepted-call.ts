@@ -144,7 +144,7 @@ class AcceptedCall<Received, Sent> {
     const { messageBytesMax, method } = this.#options;
     this.#isDecompressing = true;
     try {
-      this.#memory = this.#events.intake?.hold?.(compressed.length);
+      this.#memory = this.#events.intake?.allocate?.(compressed.length);
       const message = await decompress(compressed, {
         encoding,
         onOutput: ({ bytes, totalBytes }) => {

@@ -22,7 +22,7 @@ export class FrameQueue<Item> {
   readonly #options: FrameQueueOptions<Item>;
   #waiting: Waiting<Item>[] = [];
   #bytes = 0;
-  #isHeld = false;
+  #isPaused = false;
   #isFlushComing = false;
 
   constructor(options: FrameQueueOptions<Item>) {
@@ -43,7 +43,7 @@ export class FrameQueue<Item> {
 
   /** True while sending is suspended. */
   get isHeld(): boolean {
-    return this.#isHeld;
+    return this.#isPaused;
   }
 
   /** Returns false if the queue is full. An empty queue accepts one item of any size. */
@@ -57,17 +57,17 @@ export class FrameQueue<Item> {
 
   /** Sends one frame immediately, unless the link is blocked. */
   flush(): void {
-    if (this.#isHeld || this.isEmpty) return;
-    if (!this.#options.write(this.#takeFrame())) this.#isHeld = true;
+    if (this.#isPaused || this.isEmpty) return;
+    if (!this.#options.write(this.#takeFrame())) this.#isPaused = true;
     this.#flushSoon();
   }
 
-  hold(): void {
-    this.#isHeld = true;
+  pause(): void {
+    this.#isPaused = true;
   }
 
   resume(): void {
-    this.#isHeld = false;
+    this.#isPaused = false;
     this.#flushSoon();
   }
 
@@ -80,7 +80,7 @@ export class FrameQueue<Item> {
   }
 
   #flushSoon(): void {
-    if (this.#isFlushComing || this.#isHeld || this.isEmpty) return;
+    if (this.#isFlushComing || this.#isPaused || this.isEmpty) return;
     this.#isFlushComing = true;
     this.#options.clock.soon(() => {
       this.#isFlushComing = false;

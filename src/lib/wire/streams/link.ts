@@ -63,7 +63,7 @@ export interface Intake {
   /** Called after `reserve` has returned false for this field. */
   onDiscarded(field: DiscardedField): void;
   /** Counts a message that is being decompressed. Throws OVERLOADED if it does not fit. */
-  hold?(bytes: number): HeldMemory;
+  allocate?(bytes: number): HeldMemory;
 }
 
 export interface HeldMemory {

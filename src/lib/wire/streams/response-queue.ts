@@ -44,8 +44,8 @@ export class ResponseQueue<Item> {
     this.#counter?.queued(bytes);
   }
 
-  hold(): void {
-    this.#queue.hold();
+  pause(): void {
+    this.#queue.pause();
   }
 
   /** The link has drained. */

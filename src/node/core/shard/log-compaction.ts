@@ -6,7 +6,7 @@
 import type { LogIndex, ReplicaId, ShardId } from '../../../lib/kernel/ids.ts';
 import type { RaftLimits } from '../raft/core.ts';
 import type { Raft, RaftStatus } from '../raft/raft.ts';
-import { type CatchUpHold, CatchUpHolds } from './catch-up-holds.ts';
+import { CatchUpRetention, type RetainedLog } from './catch-up-retention.ts';
 import { deleteEntries } from './log-store.ts';
 import type { Turn } from './turn.ts';
 
@@ -45,7 +45,7 @@ export interface LogCompactorOptions {
 
 export class LogCompactor {
   readonly #options: LogCompactorOptions;
-  readonly #catchUps: CatchUpHolds;
+  readonly #catchUps: CatchUpRetention;
   /** Entries up to this index are scheduled for removal, even though they fit in the window. */
   #goal: LogIndex = 0;
   /** The size of the scheduled entries that are still in the log. */
@@ -53,7 +53,7 @@ export class LogCompactor {
 
   constructor(options: LogCompactorOptions) {
     this.#options = options;
-    this.#catchUps = new CatchUpHolds(options.raft);
+    this.#catchUps = new CatchUpRetention(options.raft);
   }
 
   /** The log's memory usage, excluding entries that are scheduled for removal. */
@@ -62,7 +62,7 @@ export class LogCompactor {
     return this.isDue ? logBytes - this.#dueBytes : logBytes;
   }
 
-  /** A hold has its own limit. Counting it would take the windows of all other logs. */
+  /** A retained log has its own limit. Counting it would take the windows of all other logs. */
   get budgetedBytes(): number {
     const { bytes } = this;
     return this.#catchUps.isEmpty ? bytes : Math.min(bytes, this.#options.limits.logBytesMax);
@@ -73,8 +73,8 @@ export class LogCompactor {
     return this.#goal > this.#options.raft.truncated.index;
   }
 
-  holdFor(receiver: ReplicaId, hold: CatchUpHold): void {
-    this.#catchUps.add(receiver, hold);
+  retainFor(receiver: ReplicaId, retained: RetainedLog): void {
+    this.#catchUps.add(receiver, retained);
   }
 
   /** Schedules the entries outside a window of this size for removal in the next turns. */

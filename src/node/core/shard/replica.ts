@@ -310,10 +310,10 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     const { index } = this.#flushed;
     this.#snapshotsSending.set(to, index);
     const bytesMax = this.machine.catchUpBytesMax;
-    if (bytesMax !== undefined) this.#log.holdFor(to, { index, bytesMax });
+    if (bytesMax !== undefined) this.#log.retainFor(to, { index, bytesMax });
   }
 
-  /** Keeps the hold on the log, because a snapshot from an earlier term may still be in flight. */
+  /** Still retains the log, because a snapshot from an earlier term may still be in flight. */
   snapshotDeclined(to: ReplicaId): void {
     this.#raft.reportSnapshot(to, { ok: false });
   }

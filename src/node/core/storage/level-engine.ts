@@ -16,6 +16,8 @@ import type {
   WriteOperation,
 } from './engine.ts';
 import { openFailure, readFailure } from './engine-errors.ts';
+import { EngineSnapshotGuard } from './engine-snapshot-guard.ts';
+import type { SpareBytes } from './engine-snapshot-space.ts';
 import {
   type DatabaseTuning,
   FILE_BYTES,
@@ -25,8 +27,6 @@ import {
 import { LevelSnapshots } from './level-db/level-snapshots.ts';
 import { type OpenOptions, openDatabase } from './level-db/open-database.ts';
 import { scanAt } from './scan-at.ts';
-import { SnapshotGuard } from './snapshot-guard.ts';
-import type { SpareBytes } from './snapshot-space.ts';
 
 export interface LevelEngineOptions extends OpenOptions {
   readonly tuning?: LevelTuning;
@@ -121,13 +121,13 @@ export class LevelEngine implements Engine {
 
   snapshot(ranges: readonly KeyRange[]): EngineSnapshot {
     this.#guard.requireOpen();
-    return new SnapshotGuard(this.#snapshots.open(ranges));
+    return new EngineSnapshotGuard(this.#snapshots.open(ranges));
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#guard.run(() =>
       scanAt(this, options, (snapshot) => {
-        assert(snapshot instanceof SnapshotGuard, 'The snapshot belongs to another engine');
+        assert(snapshot instanceof EngineSnapshotGuard, 'The snapshot belongs to another engine');
         return snapshot.read((inner) => inner.scan(options));
       }),
     );

@@ -14,6 +14,7 @@ import { paceBufferCollection } from './buffer-garbage.ts';
 import { openRecord } from './checksum.ts';
 import type { Engine } from './engine.ts';
 import { openFailure } from './engine-errors.ts';
+import { type SpareBytes, spareBytesOf } from './engine-snapshot-space.ts';
 import { unlessMissing, writeDurably } from './files.ts';
 import { identKey } from './keys.ts';
 import { LevelEngine, type LevelEngineOptions, tuningFor } from './level-engine.ts';
@@ -22,7 +23,6 @@ import { LoggedEngine } from './logged-engine/logged-engine.ts';
 import { lossRecord } from './loss-record.ts';
 import { openLogFiles } from './segment-log/log-files.ts';
 import { trimLogFiles } from './segment-log/trim-log-files.ts';
-import { type SpareBytes, spareBytesOf } from './snapshot-space.ts';
 import { WriteCounterFile } from './write-counter.ts';
 
 /**

@@ -3,7 +3,7 @@
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Engine, EngineSnapshot, ScanOptions, ScanPage } from './engine.ts';
 
-export class SnapshotExpiredError extends MatrixError {
+export class EngineSnapshotExpiredError extends MatrixError {
   constructor() {
     super(
       'UNAVAILABLE',
@@ -26,7 +26,7 @@ export async function scanAt(
     try {
       return await read(snapshot);
     } catch (error) {
-      if (!(error instanceof SnapshotExpiredError)) throw error;
+      if (!(error instanceof EngineSnapshotExpiredError)) throw error;
     } finally {
       await snapshot.close();
     }

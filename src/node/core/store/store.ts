@@ -369,9 +369,9 @@ export class Store implements LocalStore {
   }
 
   /** Suspends the store loop, and with it all writes, until `resume`. Compactions continue. */
-  hold(): void {
+  suspend(): void {
     this.admission.outOfSpace(true);
-    this.#loop.hold();
+    this.#loop.suspend();
     for (const service of this.#services) service.onOutOfSpace?.();
   }
 

@@ -57,7 +57,7 @@ test('a held loop writes nothing, and continues its pending work when resumed', 
   const loop = loopOn(clock, engine);
   const key = Uint8Array.of(1);
   const written = loop.submit([{ type: 'put', key, value: key }]);
-  loop.hold();
+  loop.suspend();
   clock.waiting.shift()?.();
   void loop.submit([]);
   assert.equal(clock.waiting.length, 0);
@@ -70,7 +70,7 @@ test('a held loop writes nothing, and continues its pending work when resumed', 
 
 test('a held loop can be stopped', async () => {
   const loop = loopOn(new StandingClock(), new MemoryEngine());
-  loop.hold();
+  loop.suspend();
   const waiting = loop.submit([]);
   await Promise.all([loop.stop(), assert.rejects(waiting, /is stopped/)]);
 });

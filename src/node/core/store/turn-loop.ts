@@ -76,7 +76,7 @@ export class TurnLoop {
   #collected: Collected | undefined;
   /** Settles when the turn in flight ends, whether it succeeds or fails. */
   #running: Promise<void> | undefined;
-  #isHeld = false;
+  #isSuspended = false;
   #isStopped = false;
 
   constructor(options: TurnLoopOptions) {
@@ -129,12 +129,12 @@ export class TurnLoop {
    * Starts no turn until `resume`, so nothing is written and no turn sends messages. To the rest of
    * the cluster this looks like a stalled disk (ADR 0012).
    */
-  hold(): void {
-    this.#isHeld = true;
+  suspend(): void {
+    this.#isSuspended = true;
   }
 
   resume(): void {
-    this.#isHeld = false;
+    this.#isSuspended = false;
     if (this.#hasWork()) this.#schedule();
   }
 
@@ -146,10 +146,11 @@ export class TurnLoop {
   }
 
   #schedule(): void {
-    if (this.#isScheduled || this.#running !== undefined || this.#isStopped || this.#isHeld) return;
+    if (this.#isScheduled || this.#running !== undefined || this.#isStopped || this.#isSuspended)
+      return;
     this.#isScheduled = true;
     this.#options.clock.soon(() => {
-      if (!this.#isStopped && !this.#isHeld) this.#start();
+      if (!this.#isStopped && !this.#isSuspended) this.#start();
       // Clear the flag only now. Work submitted during the collect phase, such as a quarantine
       // record, must not schedule a concurrent turn.
       this.#isScheduled = false;

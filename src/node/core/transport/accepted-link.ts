@@ -92,7 +92,7 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
   /** Reports upload progress, which network buffers hide from the peer. */
   onProgress(): void {
     if (this.#peer === undefined || this.#responses.isHeld) return;
-    if (!this.#link.write({ receivingAfter: this.#lastCallId })) this.#responses.hold();
+    if (!this.#link.write({ receivingAfter: this.#lastCallId })) this.#responses.pause();
   }
 
   onDrain(): void {

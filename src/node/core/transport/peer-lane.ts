@@ -98,7 +98,7 @@ export class PeerLane {
       frameBytes: limits.frameBytes,
       write: (items) => this.#writeFrame(items),
     });
-    this.#queue.hold();
+    this.#queue.pause();
     this.#calls = new OpenCalls({ clock: options.context.clock, address: options.address });
     this.#usedAt = options.context.clock.now();
   }
@@ -183,7 +183,7 @@ export class PeerLane {
     if (this.#phase.type === 'open') this.#phase.link.end();
     else if (this.#phase.type !== 'idle') return false;
     this.#phase = { type: 'idle' };
-    this.#queue.hold();
+    this.#queue.pause();
     return true;
   }
 
@@ -346,7 +346,7 @@ export class PeerLane {
     this.#failures += 1;
     const timer = clock.after(backoffMs, () => this.#endBackoff());
     this.#phase = { type: 'backoff', timer, isWanted: false };
-    this.#queue.hold();
+    this.#queue.pause();
     const envelopes = this.#queue.clear().filter((item) => item.type === 'envelope');
     countDropped(observer, 'unreachable', envelopes.length);
     const rejection = this.#hasResentHello ? undefined : rejectionIn(error);

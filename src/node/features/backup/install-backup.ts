@@ -1,6 +1,6 @@
 // Adds backups and restores to a node. `src/lib/backup` has the side that runs in `mkv`.
 
-import type { SnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
 import type { Router } from '../../core/routing/router.ts';
 import type { Store } from '../../core/store/store.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
@@ -12,14 +12,14 @@ import {
 import { RESTORE } from './restore/restore-operation.ts';
 import { RestoreRequests } from './restore/restore-requests.ts';
 import {
-  SnapshotCoordinator,
-  type SnapshotCoordinatorOptions,
+  ClusterSnapshotCoordinator,
+  type ClusterSnapshotCoordinatorOptions,
 } from './snapshot/snapshot-coordinator.ts';
 import { StoreParticipant } from './snapshot/store-participant.ts';
 
 export interface BackupOptions
   extends RestoreCoordinatorOptions,
-    Omit<SnapshotCoordinatorOptions, 'participant' | 'prophet'> {
+    Omit<ClusterSnapshotCoordinatorOptions, 'participant' | 'prophet'> {
   readonly store: Store;
   readonly router: Router;
   readonly prophet: ProphetService;
@@ -28,7 +28,7 @@ export interface BackupOptions
 
 export interface InstalledBackup {
   readonly participant: StoreParticipant;
-  readonly snapshots: SnapshotService;
+  readonly snapshots: ClusterSnapshotService;
   readonly restore: RestoreCoordinator;
 }
 
@@ -40,7 +40,7 @@ export function installBackup(options: BackupOptions): InstalledBackup {
   router.operations.add(new RestoreRequests(kv), [RESTORE]);
   return {
     participant,
-    snapshots: new SnapshotCoordinator({ ...options, participant }),
+    snapshots: new ClusterSnapshotCoordinator({ ...options, participant }),
     restore: new RestoreCoordinator(options),
   };
 }

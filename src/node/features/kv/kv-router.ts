@@ -53,7 +53,7 @@ import type {
 } from './kv-service.ts';
 import { ConsistentReads } from './reads/consistent-reads.ts';
 import type { CallPins } from './reads/pin-calls.ts';
-import { Snapshots } from './reads/snapshots.ts';
+import { ReadSnapshots } from './reads/read-snapshots.ts';
 import { SPLIT, type SplitOutcome } from './resizing/split-operation.ts';
 import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
 import { LockResolver } from './transactions/lock-resolver.ts';
@@ -102,7 +102,7 @@ export class KvRouter implements KvService, PlaceService {
   readonly #router: Router;
   readonly #ranges: RangeRequests;
   readonly #reads: ConsistentReads;
-  readonly #snapshots: Snapshots;
+  readonly #snapshots: ReadSnapshots;
   readonly #inspector: LeaseInspector;
   readonly #watches: Watches;
   readonly #transactions: TransactionContext;
@@ -117,7 +117,7 @@ export class KvRouter implements KvService, PlaceService {
     this.#router = router;
     this.#ranges = new RangeRequests(options);
     this.#reads = new ConsistentReads({ ...options, priority, ranges: this.#ranges });
-    this.#snapshots = new Snapshots({ ...options, reads: this.#reads, ranges: this.#ranges });
+    this.#snapshots = new ReadSnapshots({ ...options, reads: this.#reads, ranges: this.#ranges });
     this.#clusterVersion = clusterVersion;
     this.#gate = new VersionGate(FEATURES, options);
     this.#transactions = {

@@ -24,7 +24,7 @@ export interface KvContext extends CallContext {
   /** Set by the servers. With `--auth`, `authorized-kv.ts` denies a call without it. */
   readonly credential?: Credential;
   /** Counts memory that the decoded request takes beyond its bytes, or throws OVERLOADED. */
-  readonly ticket?: { charge(bytes: number): void } | undefined;
+  readonly allocation?: { charge(bytes: number): void } | undefined;
   /** Limits a revocation to leases whose keys the caller may write. Absent if it may write all. */
   readonly writable?: WritableKeys;
   /** Limits the keys that `showLease` names. Absent if the caller may read all. */

@@ -21,7 +21,7 @@ import type { ClientLink, LinkEvents } from '../../../lib/wire/streams/link.ts';
 import { ResponseQueue } from '../../../lib/wire/streams/response-queue.ts';
 import type { PlaceService } from '../../core/routing/router.ts';
 import type { KvContext, KvService } from '../../features/kv/kv-service.ts';
-import type { Admission, Ticket } from '../admission.ts';
+import type { Admission, Allocation } from '../admission.ts';
 import { authorizedKv, authorizedPlaces } from '../authorized-kv.ts';
 import { toFailure } from '../failure.ts';
 import { checkedRange, type ServerLimits } from '../limits.ts';
@@ -127,7 +127,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     });
     // An operation can be discarded before the first message is read, but the greeting must be sent
     // first.
-    this.#responses.hold();
+    this.#responses.pause();
     this.#polls = new StreamPolls({
       poller: new WatchPoller(this.#backend.kv, options.observer.metrics),
       meter: this.#meters.watch,
@@ -162,7 +162,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   /** Reports upload progress, which the client cannot observe through the buffers on the way. */
   onProgress(): void {
     if (!this.#hasGreeted || this.#responses.isHeld) return;
-    if (!this.#link.write({ receivingAfter: this.#lastId })) this.#responses.hold();
+    if (!this.#link.write({ receivingAfter: this.#lastId })) this.#responses.pause();
   }
 
   onDrain(): void {
@@ -250,7 +250,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   #take(operation: ReadOperation, startedAt: number): void {
     const { clock, observer } = this.#options;
     const { request, bytes: receivedBytes } = operation;
-    // It needs no ticket, because it must work on an overloaded node.
+    // It needs no allocation, because it must work on an overloaded node.
     if (request.case === 'cancelPoll') {
       this.#polls.cancel(request.value.id);
       return;
@@ -258,18 +258,19 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     const name = operationOf(request);
     const row: TableRow | undefined = name && OPERATIONS[name];
     const meter = name && this.#meters[name === 'deleteRange' ? 'batch' : name];
-    let ticket: Ticket | undefined;
+    let allocation: Allocation | undefined;
     const fail = (error: unknown): void => {
       const route = `operation ${request.case ?? 'unknown'}`;
       const failure = toFailure(error, { clock, observer, route });
       const { code } = failure;
       const sentBytes = failure.text.length;
       this.#reject(operation, failure);
-      if (request.case === undefined) this.#meters.unknown.rejected(ticket ? 'UNSUPPORTED' : code);
+      if (request.case === undefined)
+        this.#meters.unknown.rejected(allocation ? 'UNSUPPORTED' : code);
       else if (request.case === 'poll') this.#meters.watch.rejected(code);
-      else if (ticket === undefined) meter?.rejected(code);
+      else if (allocation === undefined) meter?.rejected(code);
       else meter?.finished({ code, elapsedMs: this.#msSince(startedAt), receivedBytes, sentBytes });
-      ticket?.release();
+      allocation?.release();
     };
     const respond = (value: object): void => {
       const bytes = row?.responseBytes(value) ?? 0;
@@ -278,7 +279,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       const code = codeOfResult(value);
       const sentBytes = RESPONSE_BYTES + bytes;
       meter?.finished({ code, elapsedMs: this.#msSince(startedAt), receivedBytes, sentBytes });
-      ticket?.release();
+      allocation?.release();
     };
     try {
       const hasPermissions = this.#checkPermissions();
@@ -288,13 +289,13 @@ export class ClientStream implements LinkEvents<Uint8Array> {
         this.#credential.authorize('authenticated', request.case);
       }
       if (operation.error !== undefined) throw operation.error;
-      ticket = account.enter(receivedBytes);
+      allocation = account.enter(receivedBytes);
       const deadline = startedAt + this.#timeoutOf(operation);
       if (request.case === 'poll') {
-        this.#polls.start(request.value, { id: operation.id, deadline, ticket });
+        this.#polls.start(request.value, { id: operation.id, deadline, allocation });
         return;
       }
-      const context = this.#contextOf(operation, { ticket, deadline });
+      const context = this.#contextOf(operation, { allocation, deadline });
       const response = row?.run(this.#backend, request.value, context);
       (response ?? this.#performOwn(request, context)).then(respond, fail);
     } catch (error) {
@@ -319,12 +320,12 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 
   #contextOf(
     { session }: Operation,
-    { ticket, deadline }: { readonly ticket: Ticket; readonly deadline: number },
+    { allocation, deadline }: { readonly allocation: Allocation; readonly deadline: number },
   ): KvContext {
     return {
       deadline,
-      budget: ticket.reads,
-      ticket,
+      budget: allocation.reads,
+      allocation,
       credential: this.#credential,
       onForwarded: (place) => this.#placesToReport.set(place.start, place),
       ...(session === undefined ? {} : { session: fromSession(session) }),

@@ -173,11 +173,11 @@ test('small messages for reflection are decompressed only as its client reads', 
 test('a compressed message at the request limit fails its operations, not its stream', async (t) => {
   const node = await startMemoryNode({ limits: { requestsInFlightMax: 1 } });
   t.after(() => node.close());
-  const ticket = node.admission.enter(0);
+  const allocation = node.admission.enter(0);
   const stream = open(t, { address: node.peerAddress });
   stream.end(framed(gzipSync(putsOf([1], 10))));
   assert.equal((await resultsOn(stream)).code, status.OK);
   assert.equal((await node.kv.get(utf8('key1'), soon())).found, false);
-  ticket.release();
+  allocation.release();
   await untilBudgetIsFree(node);
 });

@@ -6,7 +6,7 @@ import type { Prefix } from '../../../lib/grpc-server/message-queue.ts';
 import { messageTooLong, type StatusError } from '../../../lib/grpc-server/status.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { MESSAGE_BYTES_MAX } from '../../../lib/wire/streams/frame-reader.ts';
-import type { Ticket } from '../admission.ts';
+import type { Allocation } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 
 /** Incompressible data grows slightly when it is compressed. */
@@ -24,7 +24,7 @@ export interface DecompressionOptions {
   readonly encoding: string;
   readonly limit: MessageLimit;
   /** Counts the output. */
-  readonly ticket: Ticket;
+  readonly allocation: Allocation;
 }
 
 /** Throws if no limit allows the message. Returns the pending check if it needs a raised one. */
@@ -69,13 +69,13 @@ function fits({ length, isCompressed }: Prefix, bytesMax: number): boolean {
 
 function decompressWithin(
   message: Buffer,
-  { encoding, limit, ticket }: DecompressionOptions,
+  { encoding, limit, allocation }: DecompressionOptions,
 ): Promise<Buffer> {
   return decompress(message, {
     encoding,
     onOutput: ({ bytes, totalBytes }) => {
       if (totalBytes > limit.bytesMax) throw limit.tooLarge(totalBytes);
-      ticket.grow(bytes);
+      allocation.grow(bytes);
     },
   });
 }

@@ -297,7 +297,7 @@ testEachEncoding(
   'a request beyond the in-flight limit is rejected as retryable',
   async (encoding) => {
     const { call, kv } = await start({ encoding, limits: { requestsInFlightMax: 1 } });
-    const release = kv.hold();
+    const release = kv.stall();
     const arrived = kv.nextCall();
     const first = call('get', { key: KEY });
     await arrived;
@@ -329,7 +329,7 @@ testEachEncoding(
 
 testEachEncoding('a cancelled call is aborted in the service', async (encoding) => {
   const { client, kv } = await start({ encoding });
-  kv.hold();
+  kv.stall();
   const arrived = kv.nextCall();
   const stub: unknown = Reflect.get(client, 'get');
   assert.ok(typeof stub === 'function');
@@ -416,7 +416,7 @@ testEachEncoding('close() waits for calls in flight, for a bounded time', async 
   const clock = new ManualClock();
   const { call, kv, handle } = await start({ encoding, clock });
   for (const isInTime of [true, false]) {
-    const release = kv.hold();
+    const release = kv.stall();
     const arrived = kv.nextCall();
     const inFlight = call('get', { key: Buffer.from('a') });
     await arrived;

@@ -118,8 +118,8 @@ function addKvMethods(
   }
   const ports = { clock, observer, limits, poller: new WatchPoller(backend.kv, observer.metrics) };
   add('watch', 'read', (admitted, credential) =>
-    receiveRequest(admitted, (request, ticket) => {
-      void serveWatch({ ...admitted, request, credential, ticket }, ports);
+    receiveRequest(admitted, (request, allocation) => {
+      void serveWatch({ ...admitted, request, credential, allocation }, ports);
     }),
   );
 }

@@ -2,7 +2,7 @@
 // the message is awaited, and all buffered bytes count against the budget.
 
 import { incompleteRequest } from '../../../lib/grpc-server/status.ts';
-import type { Ticket } from '../admission.ts';
+import type { Allocation } from '../admission.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
 import type { AdmittedCall } from './admitted-call.ts';
 import { checkPrefix, decompressRequest } from './message-limit.ts';
@@ -21,7 +21,7 @@ export class RequestReader {
   /** The buffer behind the last message, and its decompressed form. The method may retain them. */
   #lastBufferBytes = 0;
   #decompressedBytes = 0;
-  #ticket: Ticket | undefined;
+  #allocation: Allocation | undefined;
   #wake: (() => void) | undefined;
   #isClosed = false;
 
@@ -50,8 +50,8 @@ export class RequestReader {
   /** Call it when the call ends. Idempotent. */
   close(): void {
     this.#isClosed = true;
-    this.#ticket?.release();
-    this.#ticket = undefined;
+    this.#allocation?.release();
+    this.#allocation = undefined;
     this.#wake?.();
   }
 
@@ -90,22 +90,22 @@ export class RequestReader {
   /** Throws OVERLOADED. */
   #count(): void {
     const { call, account } = this.#options;
-    this.#ticket?.release();
-    this.#ticket = undefined;
+    this.#allocation?.release();
+    this.#allocation = undefined;
     // The last message usually shares its buffer with the unread bytes.
     const bufferBytes = Math.max(this.#lastBufferBytes, call.requests.heldBytes);
     if (bufferBytes + this.#decompressedBytes === 0) return;
-    this.#ticket = account.hold(bufferBytes + this.#decompressedBytes);
-    if (call.requests.unreadBytes > 0) this.#ticket.expectMore();
+    this.#allocation = account.allocate(bufferBytes + this.#decompressedBytes);
+    if (call.requests.unreadBytes > 0) this.#allocation.expectMore();
   }
 
   async #decompress(body: Buffer, encoding: string): Promise<Buffer> {
     const { account, limit } = this.#options;
-    const ticket = account.hold(0);
+    const allocation = account.allocate(0);
     try {
-      return await decompressRequest(body, { encoding, limit, ticket });
+      return await decompressRequest(body, { encoding, limit, allocation });
     } finally {
-      ticket.release();
+      allocation.release();
     }
   }
 

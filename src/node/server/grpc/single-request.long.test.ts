@@ -184,7 +184,7 @@ test('a write is not executed if its stream is destroyed before the half-close',
 
 test('a compressed request counts with its decompressed size', async () => {
   const served = await serve();
-  const release = served.kv.hold();
+  const release = served.kv.stall();
   const called = served.kv.nextCall();
   const pieces = [framed(gzipSync(putOf(500_000)), { flag: 1 })];
   const response = ask(served, { headers: GZIP, pieces });
@@ -228,7 +228,7 @@ test('a write that arrives after its deadline is not executed', async () => {
 for (const code of ['NGHTTP2_CANCEL', 'NGHTTP2_NO_ERROR', 'NGHTTP2_INTERNAL_ERROR'] as const) {
   test(`a call that is reset with ${code} while it is served is aborted`, async () => {
     const served = await serve();
-    const release = served.kv.hold();
+    const release = served.kv.stall();
     const called = served.kv.nextCall();
     const stream = open(served, GET).end(GET.pieces[0]);
     const { signal } = await called;
@@ -296,7 +296,7 @@ for (const [name, headers, piece] of [
     session.once('goaway', (code) => {
       goAwayCode = code;
     });
-    const release = node.kv.hold();
+    const release = node.kv.stall();
     const called = node.kv.nextCall();
     const response = responseOn(open({ session }, { headers, pieces: [] }).end(piece));
     await called;

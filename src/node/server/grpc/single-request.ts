@@ -5,12 +5,12 @@ import { DEADLINE_EXCEEDED } from '../../../lib/grpc-server/call.ts';
 import { PREFIX_BYTES, type Prefix } from '../../../lib/grpc-server/message-queue.ts';
 import { noRequest, secondRequest } from '../../../lib/grpc-server/status.ts';
 import type { ErrorCode } from '../../../lib/kernel/errors.ts';
-import type { Ticket } from '../admission.ts';
+import type { Allocation } from '../admission.ts';
 import { type AdmittedCall, failureOf } from './admitted-call.ts';
 import { checkPrefix, decompressRequest } from './message-limit.ts';
 
-/** It gets the ticket, and must release it. */
-type OnRequest = (request: Buffer, ticket: Ticket) => void;
+/** It gets the allocation, and must release it. */
+type OnRequest = (request: Buffer, allocation: Allocation) => void;
 
 /** Calls `onRequest` after the client's half-close, or ends the call and counts its rejection. */
 export function receiveRequest(admitted: AdmittedCall, onRequest: OnRequest): void {
@@ -21,7 +21,7 @@ class SingleRequest {
   readonly #admitted: AdmittedCall;
   readonly #onRequest: OnRequest;
   /** Undefined once it was passed on, or the call has ended. */
-  #ticket: Ticket | undefined;
+  #allocation: Allocation | undefined;
   #countedBytes = 0;
   #prefix: Prefix | undefined;
   /** The check against a raised limit. */
@@ -35,7 +35,7 @@ class SingleRequest {
   start(): void {
     const { call, account, meter } = this.#admitted;
     try {
-      this.#ticket = account.enter(0);
+      this.#allocation = account.enter(0);
     } catch (error) {
       const { status, code } = failureOf(error, this.#admitted);
       meter.rejected(code);
@@ -49,18 +49,18 @@ class SingleRequest {
 
   #read(): void {
     const { call } = this.#admitted;
-    const ticket = this.#ticket;
-    if (ticket === undefined) return;
+    const allocation = this.#allocation;
+    if (allocation === undefined) return;
     try {
-      this.#count(ticket);
-      if (call.isHalfClosed) this.#finish(ticket);
+      this.#count(allocation);
+      if (call.isHalfClosed) this.#finish(allocation);
       else call.receiveMore();
     } catch (error) {
       this.#reject(error);
     }
   }
 
-  #count(ticket: Ticket): void {
+  #count(allocation: Allocation): void {
     const { call, limit } = this.#admitted;
     const { unreadBytes } = call.requests;
     if (this.#prefix === undefined) {
@@ -69,11 +69,11 @@ class SingleRequest {
       this.#confirmation?.catch((error: unknown) => this.#reject(error));
     }
     if (unreadBytes > PREFIX_BYTES + (this.#prefix?.length ?? 0)) throw secondRequest();
-    ticket.grow(unreadBytes - this.#countedBytes);
+    allocation.grow(unreadBytes - this.#countedBytes);
     this.#countedBytes = unreadBytes;
   }
 
-  #finish(ticket: Ticket): void {
+  #finish(allocation: Allocation): void {
     const { call, limit } = this.#admitted;
     const message = call.requests.read();
     if (message === undefined) throw noRequest();
@@ -83,28 +83,30 @@ class SingleRequest {
       return;
     }
     // The output stays counted even if the call is cancelled in the meantime.
-    ticket.retain();
+    allocation.retain();
     void Promise.resolve(this.#confirmation)
-      .then(() => (encoding ? decompressRequest(message, { encoding, limit, ticket }) : message))
+      .then(() =>
+        encoding ? decompressRequest(message, { encoding, limit, allocation }) : message,
+      )
       .then(
         (request) => this.#pass(request),
         (error: unknown) => this.#reject(error),
       )
-      .finally(() => ticket.release());
+      .finally(() => allocation.release());
   }
 
   #pass(request: Buffer): void {
     const { call } = this.#admitted;
-    const ticket = this.#ticket;
-    if (ticket === undefined) return;
+    const allocation = this.#allocation;
+    if (allocation === undefined) return;
     if (call.timeLeftMs <= 0) {
       this.#release('TIMEOUT');
       call.end(DEADLINE_EXCEEDED);
       return;
     }
-    this.#ticket = undefined;
-    ticket.received();
-    this.#onRequest(request, ticket);
+    this.#allocation = undefined;
+    allocation.received();
+    this.#onRequest(request, allocation);
   }
 
   #reject(error: unknown): void {
@@ -114,9 +116,9 @@ class SingleRequest {
   }
 
   #release(code: ErrorCode): void {
-    if (this.#ticket === undefined) return;
+    if (this.#allocation === undefined) return;
     this.#admitted.meter.rejected(code);
-    this.#ticket.release();
-    this.#ticket = undefined;
+    this.#allocation.release();
+    this.#allocation = undefined;
   }
 }

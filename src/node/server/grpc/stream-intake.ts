@@ -3,7 +3,7 @@
 
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { DiscardedField, HeldMemory, Intake } from '../../../lib/wire/streams/link.ts';
-import type { Account, Ticket } from '../admission.ts';
+import type { Account, Allocation } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 
 /** The field number of `OperateRequest.operations`. */
@@ -18,7 +18,7 @@ export interface StreamIntakeOptions {
 
 export class StreamIntake implements Intake {
   readonly #options: StreamIntakeOptions;
-  #ticket: Ticket | undefined;
+  #allocation: Allocation | undefined;
   /** Why `reserve` last returned false. */
   #rejection: MatrixError | undefined;
 
@@ -33,20 +33,20 @@ export class StreamIntake implements Intake {
       return false;
     }
     try {
-      this.#ticket = account().enter(bytes);
+      this.#allocation = account().enter(bytes);
     } catch (error) {
       if (!(error instanceof MatrixError)) throw error;
       this.#rejection = error;
       return false;
     }
-    this.#ticket.expectMore();
+    this.#allocation.expectMore();
     return true;
   }
 
   onProgress(isComplete: boolean): void {
     // Each operation of a complete message is admitted separately.
     if (isComplete) this.release();
-    else this.#ticket?.expectMore();
+    else this.#allocation?.expectMore();
   }
 
   onDiscarded({ field, firstNumber }: DiscardedField): void {
@@ -54,12 +54,12 @@ export class StreamIntake implements Intake {
     this.#options.reject(firstNumber, this.#rejection);
   }
 
-  hold(bytes: number): HeldMemory {
-    return this.#options.account().hold(bytes);
+  allocate(bytes: number): HeldMemory {
+    return this.#options.account().allocate(bytes);
   }
 
   release(): void {
-    this.#ticket?.release();
-    this.#ticket = undefined;
+    this.#allocation?.release();
+    this.#allocation = undefined;
   }
 }

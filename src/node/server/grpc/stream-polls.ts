@@ -7,7 +7,7 @@ import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { PollRequest } from '../../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import { fromWatchRequest } from '../../../lib/wire/protobuf/watch-codec.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
-import type { Ticket } from '../admission.ts';
+import type { Allocation } from '../admission.ts';
 import { type Meter, STARTED } from '../request-metrics.ts';
 import { DISCONNECTED, type WatchPoller } from '../watch-poller.ts';
 
@@ -22,7 +22,7 @@ export interface StreamPollsOptions {
 export interface AdmittedPoll {
   readonly id: number;
   readonly deadline: number;
-  readonly ticket: Ticket;
+  readonly allocation: Allocation;
 }
 
 const CANCELLED = new MatrixError('CANCELLED', 'The client has cancelled the poll', {
@@ -40,12 +40,12 @@ export class StreamPolls {
     this.#options = options;
   }
 
-  /** Releases the ticket after the response, unless it throws. */
+  /** Releases the allocation after the response, unless it throws. */
   start({ watch, waitMs }: PollRequest, poll: AdmittedPoll): void {
     if (watch === undefined) throw new MatrixError('INVALID_ARGUMENT', 'The poll has no watch');
     const { start, end, token, initial } = fromWatchRequest(watch);
     const abort = new AbortController();
-    poll.ticket.becomeWatcher(abort);
+    poll.allocation.becomeWatcher(abort);
     // The bounds are views, which would keep their whole frame in memory while the poll waits.
     const request = {
       start: new Uint8Array(start),
@@ -78,7 +78,7 @@ export class StreamPolls {
     } finally {
       this.#waiting.delete(abort);
       this.#byId.delete(poll.id);
-      poll.ticket.release();
+      poll.allocation.release();
     }
   }
 }
@@ -91,13 +91,13 @@ class PollContext implements KvContext {
   readonly #credential: () => Credential;
 
   constructor(
-    { deadline, ticket }: AdmittedPoll,
+    { deadline, allocation }: AdmittedPoll,
     signal: AbortSignal,
     credential: () => Credential,
   ) {
     this.deadline = deadline;
     this.signal = signal;
-    this.budget = ticket.reads;
+    this.budget = allocation.reads;
     this.#credential = credential;
   }
 

@@ -7,7 +7,7 @@ import type { Clock, Timer } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { SharedTimers } from '../../../lib/retry/shared-timers.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
-import type { Ticket } from '../admission.ts';
+import type { Allocation } from '../admission.ts';
 import { GRACE_MS, startSafetyNet } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 import { codeOfResult, type RequestCode } from '../request-metrics.ts';
@@ -27,7 +27,7 @@ export interface UnaryCall extends AdmittedCall {
 
 export interface RunningCall {
   readonly writer: ResponseWriter;
-  readonly ticket: Ticket;
+  readonly allocation: Allocation;
   /** Aborted when the client goes away, and on a timeout. */
   readonly abort: AbortController;
 }
@@ -46,8 +46,8 @@ export class UnaryCalls {
   }
 
   serve(unary: UnaryCall): void {
-    receiveRequest(unary, (request, ticket) =>
-      new Execution(unary, this.#ports, { request, ticket }).run(),
+    receiveRequest(unary, (request, allocation) =>
+      new Execution(unary, this.#ports, { request, allocation }).run(),
     );
   }
 }
@@ -58,7 +58,7 @@ export class UnaryCalls {
  */
 class Execution implements RunningCall {
   readonly writer: ResponseWriter;
-  readonly ticket: Ticket;
+  readonly allocation: Allocation;
   readonly abort = new AbortController();
   readonly #unary: UnaryCall;
   readonly #ports: Ports;
@@ -70,10 +70,10 @@ class Execution implements RunningCall {
   constructor(
     unary: UnaryCall,
     ports: Ports,
-    { request, ticket }: { readonly request: Uint8Array; readonly ticket: Ticket },
+    { request, allocation }: { readonly request: Uint8Array; readonly allocation: Allocation },
   ) {
     this.writer = new ResponseWriter(unary.call, unary.account);
-    this.ticket = ticket;
+    this.allocation = allocation;
     this.#unary = unary;
     this.#ports = ports;
     this.#request = request;
@@ -84,10 +84,16 @@ class Execution implements RunningCall {
   run(): void {
     const { clock, timers, limits } = this.#ports;
     const { call, credential, isWrite } = this.#unary;
-    const { ticket, abort } = this;
+    const { allocation, abort } = this;
     const timeoutMs = bounded(call.timeLeftMs, limits);
     const deadline = clock.now() + timeoutMs;
-    const context = { deadline, signal: abort.signal, budget: ticket.reads, ticket, credential };
+    const context = {
+      deadline,
+      signal: abort.signal,
+      budget: allocation.reads,
+      allocation,
+      credential,
+    };
     const outcome = isWrite ? 'unknown' : 'not-applied';
     const giveUp = this.#giveUp.bind(this);
     this.#safetyNet = startSafetyNet({ clock: timers, timeoutMs, outcome, giveUp });
@@ -128,7 +134,7 @@ class Execution implements RunningCall {
       error.retry === 'later' &&
       (!isWrite || error.outcome === 'not-applied');
     const isWanted = !this.abort.signal.aborted && call.timeLeftMs > 0;
-    if (isLate && isWanted && this.ticket.reads?.wasQueueMoving === true) this.run();
+    if (isLate && isWanted && this.allocation.reads?.wasQueueMoving === true) this.run();
     else this.#fail(error);
   }
 
@@ -148,7 +154,7 @@ class Execution implements RunningCall {
     this.#hasEnded = true;
     call.end(status);
     call.onCancel = undefined;
-    this.ticket.release();
+    this.allocation.release();
     const elapsedMs = this.#ports.clock.now() - this.#startedAt;
     meter.finished({ code, elapsedMs, receivedBytes: this.#request.length, sentBytes });
   }

@@ -6,7 +6,7 @@ import type { MatrixError } from '../../../lib/kernel/errors.ts';
 import { WatchRequest, WatchResponse } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { toCallStatus, withPrefix } from '../../../lib/wire/grpc/call-messages.ts';
 import { fromWatchRequest, toWatchResponse } from '../../../lib/wire/protobuf/watch-codec.ts';
-import type { Ticket } from '../admission.ts';
+import type { Allocation } from '../admission.ts';
 import { toFailure } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
@@ -17,37 +17,37 @@ export interface WatchCall extends AdmittedCall {
   readonly request: Uint8Array;
   readonly credential: Credential;
   /** Released when the call ends. */
-  readonly ticket: Ticket;
+  readonly allocation: Allocation;
 }
 
 type Ports = WatchStreamPorts & { readonly limits: ServerLimits };
 
 /** Never rejects. The deadline of the call applies to the whole stream. */
 export async function serveWatch(watch: WatchCall, ports: Ports): Promise<void> {
-  const { call, meter, ticket } = watch;
+  const { call, meter, allocation } = watch;
   const failure = await follow(watch, ports).catch((error: unknown) => {
     const rejection = toFailure(error, { ...ports, route: 'gRPC Watch' });
     meter.rejected(rejection.code);
     return rejection;
   });
-  ticket.release();
+  allocation.release();
   call.end(toCallStatus(failure));
   call.resetAfter(LAST_READ_MS, ERROR.cancel);
 }
 
 async function follow(watch: WatchCall, ports: Ports): Promise<MatrixError> {
-  const { call, credential, account, ticket, meter } = watch;
+  const { call, credential, account, allocation, meter } = watch;
   const request = fromWatchRequest(WatchRequest.decodeRequest(watch.request));
   const abort = new AbortController();
-  ticket.becomeWatcher(abort);
+  allocation.becomeWatcher(abort);
   call.onCancel = () => abort.abort(DISCONNECTED);
   const deadline = ports.clock.now() + ports.limits.timeoutDefaultMs;
-  const context = { deadline, signal: abort.signal, budget: ticket.reads, credential };
+  const context = { deadline, signal: abort.signal, budget: allocation.reads, credential };
   const stream = new WatchStream(request, context, ports);
   await stream.establish();
   return stream.run({
     account,
-    ticket,
+    allocation,
     meter,
     write: (result, onSent) => {
       call.onWritten = () => call.unsentBytes === 0 && onSent();

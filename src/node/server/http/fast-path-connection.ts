@@ -8,7 +8,7 @@ import type { Credential } from '../../../lib/auth/credential.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { type Clock, every, type Timer } from '../../../lib/kernel/clock.ts';
-import type { Account, Ticket } from '../admission.ts';
+import type { Account, Allocation } from '../admission.ts';
 import { parserErrorResponse } from '../routes/http-errors.ts';
 import { headerOf, type Route, type RouteResponse } from '../routes/route.ts';
 import type { RouteRunner } from '../routes/route-runner.ts';
@@ -36,7 +36,7 @@ interface Incoming {
   readonly request: FastPathRequest;
   readonly route: Route;
   readonly credential: Credential;
-  readonly ticket: Ticket | undefined;
+  readonly allocation: Allocation | undefined;
 }
 
 /** A request may arrive in this many chunks of any size. */
@@ -135,7 +135,7 @@ export class FastPathConnection {
         this.#readAgainAfter(incoming);
         return;
       }
-      this.#incoming?.ticket?.grow(chunk.length);
+      this.#incoming?.allocation?.grow(chunk.length);
       this.#incoming = incoming;
     } catch {
       // The memory budget is exhausted. The fallback path sends the rejection.
@@ -188,20 +188,20 @@ export class FastPathConnection {
       : payerOf(own, { route, credential, socket, headers });
     this.#missingBytes = request.headBytes + request.bodyBytes;
     const bodyBytes = chunk.length - request.headBytes;
-    const ticket = route.kind === 'probe' ? undefined : this.#payer.enter(bodyBytes);
-    if (bodyBytes < request.bodyBytes) ticket?.expectMore();
-    return { request, route, credential, ticket };
+    const allocation = route.kind === 'probe' ? undefined : this.#payer.enter(bodyBytes);
+    if (bodyBytes < request.bodyBytes) allocation?.expectMore();
+    return { request, route, credential, allocation };
   }
 
-  #serve({ request, route, credential, ticket }: Incoming): void {
+  #serve({ request, route, credential, allocation }: Incoming): void {
     const [first, ...others] = this.#pieces;
     const bytes = first === undefined || others.length > 0 ? Buffer.concat(this.#pieces) : first;
     this.#pieces = [];
     this.#abort = new AbortController();
-    // The connection holds the ticket until the response is counted, and the handler until it
+    // The connection holds the allocation until the response is counted, and the handler until it
     // returns.
-    ticket?.retain();
-    ticket?.received();
+    allocation?.retain();
+    allocation?.received();
     const call = {
       rawUrl: request.url,
       params: {},
@@ -209,11 +209,11 @@ export class FastPathConnection {
       headers: request.headers,
       credential,
       abort: this.#abort,
-      ticket,
+      allocation,
       body: request.bodyBytes === 0 ? EMPTY : bytes.subarray(request.headBytes),
     };
     void this.#service.runner.run(route, call).then((response) => {
-      ticket?.release();
+      allocation?.release();
       this.#respond(response);
     });
   }
@@ -230,7 +230,7 @@ export class FastPathConnection {
     const chunks = encodeResponse(response, this.#service.connectionLines(isLast));
     this.#unsentBytes = lengthOf(chunks);
     this.#payer.queued(this.#unsentBytes);
-    this.#releaseTicket();
+    this.#releaseAllocation();
     const lastChunk = chunks.pop() ?? EMPTY;
     for (const chunk of chunks) socket.write(chunk);
     if (isLast) this.#endWith(lastChunk);
@@ -253,7 +253,7 @@ export class FastPathConnection {
     };
     const last = await stream({
       account: this.#payer,
-      ticket: must(this.#incoming?.ticket, 'A stream has no ticket'),
+      allocation: must(this.#incoming?.allocation, 'A stream has no allocation'),
       setStatus: writeHead,
       write: (piece, onSent) => {
         writeHead(response.status);
@@ -305,13 +305,13 @@ export class FastPathConnection {
   };
 
   #release(): void {
-    this.#releaseTicket();
+    this.#releaseAllocation();
     if (this.#unsentBytes > 0) this.#payer.sent(this.#unsentBytes);
     this.#unsentBytes = 0;
   }
 
-  #releaseTicket(): void {
-    this.#incoming?.ticket?.release();
+  #releaseAllocation(): void {
+    this.#incoming?.allocation?.release();
     this.#incoming = undefined;
   }
 }

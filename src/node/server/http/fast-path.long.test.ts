@@ -64,7 +64,7 @@ function open({ port }: { readonly port: number }): Client {
 /** A client whose write is being served, until it is released. */
 async function openInWrite(node: MemoryNode) {
   const client = open(node);
-  const release = node.kv.hold();
+  const release = node.kv.stall();
   const arrived = node.kv.nextCall();
   const written = client.ask(request('PUT /v1/kv/a', { body: 'value' }));
   await arrived;

@@ -125,7 +125,7 @@ test('a read sees the write that was sent before it', async () => {
 
 test('pipelined reads run concurrently, and a write waits for the reads before it', async () => {
   const node = await start();
-  const release = node.kv.hold();
+  const release = node.kv.stall();
   const text = get('/v1/kv/a') + get('/v1/kv/b') + put('/v1/kv/c', 'x') + get('/v1/kv/c', LAST);
   const talk = open(node, text);
   while (node.kv.calls.length < 2) await fetch(`http://127.0.0.1:${node.port}/livez`);
@@ -145,7 +145,7 @@ test('any number of writes may be pipelined, because they are admitted one at a 
 
 test('no further requests are read while one is queued', async () => {
   const node = await start();
-  const release = node.kv.hold();
+  const release = node.kv.stall();
   const long = put('/v1/kv/a', 'x', `X: ${'y'.repeat(30_000)}\r\n`);
   // More than the system keeps for both ends of a connection.
   const { socket } = open(node, long.repeat(500));
@@ -231,7 +231,7 @@ test('100 Continue is sent only if the body will be read', async () => {
   assert.deepEqual(statusesOf(await open(node, headOf(99_999_999)).whole), ['413']);
   const old = await open(node, `${headOf(5, '1.0')}value`).whole;
   assert.deepEqual(statusesOf(old), ['200']);
-  const release = node.kv.hold();
+  const release = node.kv.stall();
   const arrived = node.kv.nextCall();
   const busy = open(node, get('/v1/kv/a', LAST));
   await arrived;
@@ -244,7 +244,7 @@ test('a client that half-closes receives its responses, wherever the bytes were 
   const node = await start();
   const text = put('/v1/kv/a', 'x');
   for (const cut of [0, 1, 30, text.length]) {
-    const release = node.kv.hold();
+    const release = node.kv.stall();
     const arrived = node.kv.nextCall();
     const talk = open(node, text.slice(0, cut));
     if (cut > 0) await fetch(`http://127.0.0.1:${node.port}/livez`);
@@ -266,7 +266,7 @@ test('a half-closed HTTP/1.1 client receives interim responses during a long wai
     ['1.1', ['100', '404']],
     ['1.0', ['404']],
   ] as const) {
-    const release = node.kv.hold();
+    const release = node.kv.stall();
     const arrived = node.kv.nextCall();
     const talk = open(node, '');
     talk.socket.end(`GET /v1/kv/a?timeout=60000 HTTP/${version}\r\nHost: a\r\n\r\n`);
@@ -283,7 +283,7 @@ test('a half-closed HTTP/1.1 client receives interim responses during a long wai
 
 test('any number of concurrent small bodies without a length are accepted', async () => {
   const node = await start();
-  const release = node.kv.hold();
+  const release = node.kv.stall();
   const json = '{"key":"k","value":"v"}';
   const text =
     `POST /set HTTP/1.1\r\nHost: a\r\n${LAST}Transfer-Encoding: chunked\r\n\r\n` +
@@ -302,7 +302,7 @@ test('a chunked body is rejected once it exceeds the shared body budget', async 
   // A chunk for each byte: what is kept is the bytes, not the chunks.
   const chunks = `${head}Transfer-Encoding: chunked\r\n\r\n${json.replaceAll(/./g, '1\r\n$&\r\n')}0\r\n\r\n`;
   assert.deepEqual(statusesOf(await open(node, chunks).whole), ['200']);
-  const release = node.kv.hold();
+  const release = node.kv.stall();
   const arrived = node.kv.nextCall();
   const first = open(node, `${head}Content-Length: ${json.length}\r\n\r\n${json}`);
   await arrived;

@@ -9,9 +9,9 @@ import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { EMPTY_KEYSPACES, NO_CHANGES } from '../testing/empty-keyspaces.ts';
 import { EMPTY_RESTORE } from '../testing/empty-restore.ts';
+import { MemoryClusterSnapshots } from '../testing/memory-cluster-snapshots.ts';
 import { MemoryPolicy } from '../testing/memory-policy.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
-import { MemorySnapshots } from '../testing/memory-snapshots.ts';
 import { openAccess } from '../testing/open-access.ts';
 import { startHttpServer } from './http-server.ts';
 
@@ -129,7 +129,7 @@ test('an absolute URL as request target is equivalent to its path', async () => 
 test('a request beyond the in-flight limit is rejected as retryable', async () => {
   const limits = { ...DEFAULT_SERVER_LIMITS, requestsInFlightMax: 1 };
   const { fetch, kv } = await startTestServer({ limits });
-  const release = kv.hold();
+  const release = kv.stall();
   const arrived = kv.nextCall();
   const first = fetch('/v1/kv/a', { method: 'PUT', body: 'x' });
   await arrived;
@@ -159,7 +159,7 @@ test('bodies have their own byte budget', async () => {
     bodyBytesInFlightMax: 280_000,
   };
   const { fetch, kv } = await startTestServer({ limits });
-  const release = kv.hold();
+  const release = kv.stall();
   const body = '{"key":"k","value":"v"}'.padEnd(141_000);
   const arrived = kv.nextCall();
   const first = fetch('/set', { method: 'POST', body });
@@ -196,7 +196,7 @@ test('the deadline is 10 s unless the request names another', async () => {
 test('a request that misses its deadline gets 504 with its outcome', async () => {
   const clock = new ManualClock();
   const { fetch, kv } = await startTestServer({ clock });
-  kv.hold();
+  kv.stall();
   const arrived = kv.nextCall();
   const late = fetch('/v1/kv/a?timeout=100', { method: 'PUT', body: 'x' });
   await arrived;
@@ -209,7 +209,7 @@ test('a request that misses its deadline gets 504 with its outcome', async () =>
 test('a request times out shortly after its deadline even if the service ignores it', async () => {
   const clock = new ManualClock();
   const { fetch, kv } = await startTestServer({ clock });
-  kv.hold();
+  kv.stall();
   kv.ignoresDeadline = true;
   for (const [method, outcome] of [
     ['PUT', 'unknown'],
@@ -228,7 +228,7 @@ test('a request times out shortly after its deadline even if the service ignores
 
 test('a request is aborted when its client disconnects', async () => {
   const { url, kv } = await startTestServer();
-  kv.hold();
+  kv.stall();
   const arrived = kv.nextCall();
   const client = new AbortController();
   const request = fetch(`${url}/v1/kv/a`, { signal: client.signal });
@@ -268,7 +268,7 @@ test('a bug is rethrown so that it crashes the process', async () => {
 test('close() lets a request in flight finish, and accepts no new connection', async () => {
   // On this clock the time for closing never runs out.
   const { fetch, kv, server } = await startTestServer({ clock: new ManualClock() });
-  const release = kv.hold();
+  const release = kv.stall();
   const arrived = kv.nextCall();
   const inFlight = fetch('/v1/kv/a', { method: 'PUT', body: 'x' });
   await arrived;
@@ -285,7 +285,7 @@ test('close() lets a request in flight finish, and accepts no new connection', a
 test('close() aborts requests that do not finish in time', async () => {
   const clock = new ManualClock();
   const { fetch, kv, server } = await startTestServer({ clock });
-  kv.hold();
+  kv.stall();
   kv.ignoresDeadline = true;
   const arrived = kv.nextCall();
   const cut = assert.rejects(fetch('/v1/kv/a'));
@@ -307,7 +307,7 @@ test('a port that is in use is reported in one clear sentence', async () => {
     access: openAccess(),
     kv,
     admin,
-    snapshots: new MemorySnapshots(),
+    snapshots: new MemoryClusterSnapshots(),
     policyAdmin: new MemoryPolicy(),
     clock: new SystemClock(),
     observer: NOOP_OBSERVER,

@@ -3,7 +3,7 @@
 
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
-import type { Ticket } from '../admission.ts';
+import type { Allocation } from '../admission.ts';
 import { Pieces } from '../pieces.ts';
 
 export interface BodyOptions {
@@ -13,7 +13,7 @@ export interface BodyOptions {
   /** Returns the limit that applies instead, if the body exceeds `bytesMax`. */
   readonly lookUp?: (() => Promise<number>) | undefined;
   /** Grows with the body. If undefined, the body is not counted. */
-  readonly ticket: Ticket | undefined;
+  readonly allocation: Allocation | undefined;
 }
 
 type BodyTaker = (error: Error | null, body?: Uint8Array) => void;
@@ -29,7 +29,7 @@ export function announcedBytes(headers: IncomingHttpHeaders): number | undefined
 
 /** Calls `take` once, with the complete body or with the error that stopped the read. */
 export function readBody(options: BodyOptions, take: BodyTaker): void {
-  const { request, response, ticket } = options;
+  const { request, response, allocation } = options;
   let { bytesMax, lookUp } = options;
   let isFinished = false;
   const pieces = new Pieces();
@@ -62,7 +62,7 @@ export function readBody(options: BodyOptions, take: BodyTaker): void {
       return;
     }
     try {
-      ticket?.grow(chunk.length);
+      allocation?.grow(chunk.length);
       pieces.add(chunk);
     } catch (error) {
       finish(MatrixError.from(error));

@@ -8,7 +8,7 @@ import type { Credential } from '../../../lib/auth/credential.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
-import type { Account, Admission, Ticket } from '../admission.ts';
+import type { Account, Admission, Allocation } from '../admission.ts';
 import { errorResponse } from '../routes/http-errors.ts';
 import type { Route, RouteResponse } from '../routes/route.ts';
 import type { RouteMatch, RouteMatcher } from '../routes/route-matcher.ts';
@@ -36,8 +36,8 @@ interface Routed extends RouteMatch {
 interface Admitted extends Exchange, Routed {
   readonly abort: AbortController;
   readonly account: Account;
-  readonly ticket: Ticket | undefined;
-  /** Releases the connection's hold on the ticket. Idempotent. */
+  readonly allocation: Allocation | undefined;
+  /** Releases the connection's hold on the allocation. Idempotent. */
   readonly release: () => void;
 }
 
@@ -114,12 +114,12 @@ export class RequestHandler {
       void this.#serve(admitted, EMPTY);
       return;
     }
-    const { route, credential, ticket } = admitted;
+    const { route, credential, allocation } = admitted;
     // A route that takes no body still tolerates a line break.
     const bytesMax = Math.max(1, route.bodyBytesMax);
     const { socket, headers } = request;
     const lookUp = route.lookUpBodyBytes?.bind(route, { socket, headers, credential });
-    readBody({ request, response, bytesMax, lookUp, ticket }, (error, body = EMPTY) => {
+    readBody({ request, response, bytesMax, lookUp, allocation }, (error, body = EMPTY) => {
       if (error === null) void this.#serve(admitted, body);
       else this.#reject(exchange, route, error);
     });
@@ -135,16 +135,18 @@ export class RequestHandler {
     runner.authorize(route, credential);
     const { socket, headers } = request;
     const account = payerOf(accountOf(socket), { route, credential, socket, headers });
-    let ticket: Ticket | undefined;
+    let allocation: Allocation | undefined;
     if (route.kind !== 'probe') {
       admission.expect(Math.min(announcedBytes(headers) ?? 0, route.bodyBytesMax), account);
-      ticket = account.enter(0);
+      allocation = account.enter(0);
     }
     // Node assigns the socket to a pipelined response only after the earlier ones have been sent.
     if (response.socket === null) {
-      ticket?.reads?.sendAfter(new Promise((go) => response.once('socket', go).once('close', go)));
+      allocation?.reads?.sendAfter(
+        new Promise((go) => response.once('socket', go).once('close', go)),
+      );
     }
-    let held = ticket;
+    let held = allocation;
     const release = (): void => {
       held?.release();
       held = undefined;
@@ -154,41 +156,43 @@ export class RequestHandler {
       if (!response.writableFinished) abort.abort();
       release();
     });
-    return { ...routed, request, response, abort, account, ticket, release };
+    return { ...routed, request, response, abort, account, allocation, release };
   }
 
   async #serve(admitted: Admitted, body: Uint8Array): Promise<void> {
-    const { request, response, route, params, rawUrl, abort, account, ticket } = admitted;
+    const { request, response, route, params, rawUrl, abort, account, allocation } = admitted;
     const { credential } = admitted;
     try {
       if (route.kind === 'watch') {
         // The head stays in memory as long as the stream.
-        ticket?.charge(request.rawHeaders.reduce((sum, { length }) => sum + length, rawUrl.length));
-        ticket?.becomeWatcher(abort);
+        allocation?.charge(
+          request.rawHeaders.reduce((sum, { length }) => sum + length, rawUrl.length),
+        );
+        allocation?.becomeWatcher(abort);
         if (request.method !== 'HEAD') abortAtHalfClose(admitted, abort);
       }
     } catch (error) {
       this.#reject(admitted, route, error);
       return;
     }
-    ticket?.retain();
-    ticket?.received();
+    allocation?.retain();
+    allocation?.received();
     const { socket, headers } = request;
-    const call = { rawUrl, params, socket, headers, body, credential, abort, ticket };
+    const call = { rawUrl, params, socket, headers, body, credential, abort, allocation };
     const result = await this.#options.runner.run(route, call);
     const { stream } = result;
     if (stream !== undefined && request.method !== 'HEAD') {
-      const exchange = { ...admitted, ticket: must(ticket, 'A stream has no ticket') };
+      const exchange = { ...admitted, allocation: must(allocation, 'A stream has no allocation') };
       await sendStream(exchange, { ...result, stream }, this.#options.admission.clock);
       admitted.release();
-      ticket?.release();
+      allocation?.release();
       return;
     }
     const bytes = contentLength(result);
     account.queued(bytes);
     response.once('close', () => account.sent(bytes));
     admitted.release();
-    ticket?.release();
+    allocation?.release();
     this.#send(admitted, route.adapt?.(result, request.headers) ?? result);
   }
 

@@ -3,7 +3,7 @@
 
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '../../../lib/kernel/clock.ts';
-import type { Account, Ticket } from '../admission.ts';
+import type { Account, Allocation } from '../admission.ts';
 import type { RouteResponse } from '../routes/route.ts';
 import { DISCONNECTED } from '../watch-poller.ts';
 import { LAST_READ_MS } from '../watch-stream.ts';
@@ -11,12 +11,12 @@ import type { Exchange } from './http-connection.ts';
 
 export interface StreamExchange extends Exchange {
   readonly account: Account;
-  readonly ticket: Ticket;
+  readonly allocation: Allocation;
 }
 
 /** Resolves when the last piece has been written, or the client has disconnected. */
 export async function sendStream(
-  { request: { socket }, response, account, ticket }: StreamExchange,
+  { request: { socket }, response, account, allocation }: StreamExchange,
   { status, headers, stream }: Required<Pick<RouteResponse, 'status' | 'headers' | 'stream'>>,
   clock: Clock,
 ): Promise<void> {
@@ -25,7 +25,7 @@ export async function sendStream(
   };
   const last = await stream({
     account,
-    ticket,
+    allocation,
     setStatus: writeHead,
     write: (piece, onSent) => {
       writeHead(status);

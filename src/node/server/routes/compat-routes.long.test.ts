@@ -202,7 +202,7 @@ test('any non-empty value enables ?local, and a node without shards returns an e
 
 test('/set does not keep the ignored fields of its body while it waits', async () => {
   const { fetch, kv } = await startTestServer();
-  const release = kv.hold();
+  const release = kv.stall();
   const before = queryObjects(Object, { format: 'count' });
   const called = kv.nextCall();
   const body = `{"key":"k","value":"v","ignored":[${'{},'.repeat(30_000)}{}]}`;

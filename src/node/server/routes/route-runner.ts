@@ -8,7 +8,7 @@ import type { Credential } from '../../../lib/auth/credential.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Observer, Series } from '../../../lib/kernel/observer.ts';
-import type { Ticket } from '../admission.ts';
+import type { Allocation } from '../admission.ts';
 import { NOT_YET } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
@@ -49,7 +49,7 @@ export interface IncomingCall {
   readonly credential: Credential;
   /** The server aborts it when the client disconnects, and the runner aborts it on timeout. */
   readonly abort: AbortController;
-  readonly ticket?: Ticket | undefined;
+  readonly allocation?: Allocation | undefined;
 }
 
 interface FailureDetails {
@@ -99,7 +99,7 @@ export class RouteRunner {
     const details = {};
     let request: RouteRequest | undefined;
     let response: RouteResponse;
-    const { credential, ticket } = call;
+    const { credential, allocation } = call;
     try {
       // The body may have taken a minute. The key-value service repeats the check for its routes.
       if (route.operation === undefined) credential.authorize(route.permission, nameOf(route));
@@ -111,7 +111,7 @@ export class RouteRunner {
       }
       const timeoutMs = timeoutOf(query, call.headers, limits);
       const deadline = startedAt + timeoutMs;
-      const budget = ticket?.reads;
+      const budget = allocation?.reads;
       if (budget !== undefined && route.isRaw !== true) budget.expansion = JSON_BYTES_PER_BYTE;
       request = {
         rawPath: pathOf(call.rawUrl),
@@ -120,7 +120,7 @@ export class RouteRunner {
         socket: call.socket,
         headers: call.headers,
         body: call.body,
-        context: { deadline, signal: call.abort.signal, budget, ticket, credential },
+        context: { deadline, signal: call.abort.signal, budget, allocation, credential },
         meter: meters.shared,
         audit: (more) => Object.assign(details, more),
       };
@@ -133,7 +133,7 @@ export class RouteRunner {
     } catch (error) {
       if (error === NOT_YET) {
         // The time that the client takes to read earlier responses is not part of the timeout.
-        await call.ticket?.reads?.turn;
+        await call.allocation?.reads?.turn;
         return this.run(route, call);
       }
       response = this.#failure(route, error, { request });

@@ -5,7 +5,7 @@ import type { ChangeService } from '../../../lib/api/keyspace/change-service.ts'
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
 import type { PolicyService } from '../../../lib/auth/policy-service.ts';
 import type { RestoreService } from '../../../lib/backup/api/restore-service.ts';
-import type { SnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
@@ -16,6 +16,7 @@ import { activityRoutes } from './activity-routes.ts';
 import { adminRoutes } from './admin-routes.ts';
 import { batchRoutes } from './batch-routes.ts';
 import { changeRoutes } from './change-routes.ts';
+import { clusterSnapshotRoutes } from './cluster-snapshot-routes.ts';
 import { compatRoutes } from './compat-routes.ts';
 import { consoleRoutes, isBrowserNavigation, redirectToConsole } from './console-routes.ts';
 import { type HealthOptions, healthRoutes } from './health-routes.ts';
@@ -30,7 +31,6 @@ import { readRoutes } from './read-routes.ts';
 import { restoreRoutes } from './restore-routes.ts';
 import { jsonResponse, PROBE, type Route, type RouteResponse, rawResponse } from './route.ts';
 import { scanRoutes } from './scan-routes.ts';
-import { snapshotRoutes } from './snapshot-routes.ts';
 import { updateRoutes } from './update-routes.ts';
 import { watchRoutes } from './watch-routes.ts';
 import { WHOAMI_ROUTE } from './whoami-route.ts';
@@ -40,7 +40,7 @@ const DESCRIPTION = new URL('../../../../docs/openapi.yaml', import.meta.url);
 export interface RouteOptions extends GivenNames, HealthOptions {
   readonly kv: KvService;
   readonly admin: AdminService;
-  readonly snapshots: SnapshotService;
+  readonly snapshots: ClusterSnapshotService;
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
   readonly keyspaces: KeyspaceService;
@@ -67,7 +67,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...adminRoutes(admin),
     ...memberRoutes(admin),
     ...activityRoutes(admin),
-    ...snapshotRoutes(options.snapshots, options.keyspaces),
+    ...clusterSnapshotRoutes(options.snapshots, options.keyspaces),
     WHOAMI_ROUTE,
     ...policyRoutes(options.policyAdmin),
     ...restoreRoutes(options.restore),

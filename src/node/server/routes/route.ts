@@ -6,7 +6,7 @@ import type { Credential } from '../../../lib/auth/credential.ts';
 import type { Requirement } from '../../../lib/auth/policy.ts';
 import type { ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
-import type { Account, Ticket } from '../admission.ts';
+import type { Account, Allocation } from '../admission.ts';
 import { type KvOperation, OPERATIONS } from '../operations.ts';
 import type { CountedOperation, Meter } from '../request-metrics.ts';
 import type { Query } from './input/query.ts';
@@ -122,7 +122,7 @@ export interface RouteResponse {
 /** The body of a streamed response. The request's signal is aborted when the client disconnects. */
 export interface BodyStream {
   readonly account: Account;
-  readonly ticket: Ticket;
+  readonly allocation: Allocation;
   /** Replaces the status of the response, unless a piece has been written. */
   setStatus(status: number): void;
   /** `onSent` is called when the piece has left the socket, unless the connection closes first. */

@@ -3,7 +3,7 @@
 
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
 import type { AccessControl } from '../../../lib/auth/access-control.ts';
-import type { SnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
@@ -26,9 +26,9 @@ import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
 import { EMPTY_KEYSPACES, NO_CHANGES } from './empty-keyspaces.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
+import { MemoryClusterSnapshots } from './memory-cluster-snapshots.ts';
 import { MemoryPolicy } from './memory-policy.ts';
 import { MemoryAdmin, MemoryKv } from './memory-services.ts';
-import { MemorySnapshots } from './memory-snapshots.ts';
 import { openAccess } from './open-access.ts';
 
 export interface MemoryNode {
@@ -53,7 +53,7 @@ export interface MemoryNodeOptions {
   /** They apply only with `--auth`. */
   readonly anonymousLimits?: AnonymousLimits;
   readonly policy?: MemoryPolicy;
-  readonly snapshots?: SnapshotService;
+  readonly snapshots?: ClusterSnapshotService;
   readonly keyspaces?: KeyspaceService;
   /** Wraps the key-value service that the APIs call. */
   readonly before?: (kv: MemoryKv) => KvService;
@@ -126,7 +126,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     restore: EMPTY_RESTORE,
     keyspaces: changes.keyspaces ?? EMPTY_KEYSPACES,
     keyspaceChanges: NO_CHANGES,
-    snapshots: changes.snapshots ?? new MemorySnapshots(),
+    snapshots: changes.snapshots ?? new MemoryClusterSnapshots(),
     detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });

@@ -64,9 +64,9 @@ import { allRoutes } from '../routes/route-table.ts';
 import { CLUSTER, EVENTS, SHARD, STORE } from './cluster-views.ts';
 import { EMPTY_KEYSPACES, NO_CHANGES } from './empty-keyspaces.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
+import { MemoryClusterSnapshots } from './memory-cluster-snapshots.ts';
 import { MemoryHistory } from './memory-history.ts';
 import { MemoryPolicy } from './memory-policy.ts';
-import { MemorySnapshots } from './memory-snapshots.ts';
 import { openAccess } from './open-access.ts';
 
 interface Stored extends Lifetime {
@@ -107,7 +107,7 @@ export class MemoryKv implements KvService {
   }
 
   /** Blocks calls until the returned function is called. */
-  hold(): () => void {
+  stall(): () => void {
     const gate = Promise.withResolvers<void>();
     this.#gate = gate;
     return () => {
@@ -498,7 +498,7 @@ export async function startTestServer(
     restore: EMPTY_RESTORE,
     keyspaces: EMPTY_KEYSPACES,
     keyspaceChanges: NO_CHANGES,
-    snapshots: new MemorySnapshots(),
+    snapshots: new MemoryClusterSnapshots(),
     access: openAccess(),
     policyAdmin: new MemoryPolicy(clock),
     clock,
@@ -519,7 +519,7 @@ export function routesOfServer(): readonly Route[] {
     restore: EMPTY_RESTORE,
     keyspaces: EMPTY_KEYSPACES,
     keyspaceChanges: NO_CHANGES,
-    snapshots: new MemorySnapshots(),
+    snapshots: new MemoryClusterSnapshots(),
     admin: new MemoryAdmin(),
     policyAdmin: new MemoryPolicy(),
     limits: DEFAULT_SERVER_LIMITS,

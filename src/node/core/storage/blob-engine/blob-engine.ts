@@ -24,10 +24,10 @@ import type {
   WriteOperation,
 } from '../engine.ts';
 import { readFailure, writeFailure } from '../engine-errors.ts';
+import { EngineSnapshotGuard } from '../engine-snapshot-guard.ts';
+import type { SpareBytes } from '../engine-snapshot-space.ts';
 import { dataRange, isDataKey } from '../keys.ts';
 import { scanAt } from '../scan-at.ts';
-import { SnapshotGuard } from '../snapshot-guard.ts';
-import type { SpareBytes } from '../snapshot-space.ts';
 import { WriteBuffer } from '../write-buffer.ts';
 import { BlobBatch } from './blob-batch.ts';
 import { BlobCollector, type Collection, type Tolerance } from './blob-collector.ts';
@@ -151,7 +151,7 @@ export class BlobEngine implements Engine {
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#guard.run(() =>
       scanAt(this, options, (guard) => {
-        assert(guard instanceof SnapshotGuard, 'The snapshot belongs to another engine');
+        assert(guard instanceof EngineSnapshotGuard, 'The snapshot belongs to another engine');
         return guard.read((snapshot) => scanWithBlobs(this.#options, { ...options, snapshot }));
       }),
     );

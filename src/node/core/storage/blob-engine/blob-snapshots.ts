@@ -10,12 +10,13 @@ import { entryAt, lowerBound } from '../../../../lib/collections/sorted-entries.
 import { compareBytes, endsAfter, type KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { Logger } from '../../../../lib/kernel/observer.ts';
 import type { EngineSnapshot } from '../engine.ts';
-import { SnapshotGuard } from '../snapshot-guard.ts';
-import { SnapshotSpace, type SnapshotSpaceOptions } from '../snapshot-space.ts';
+import { EngineSnapshotGuard } from '../engine-snapshot-guard.ts';
+import { EngineSnapshotSpace, type EngineSnapshotSpaceOptions } from '../engine-snapshot-space.ts';
 import type { BlobFiles } from './blob-files.ts';
 import type { FileUsage, ListedValue } from './blob-records.ts';
 
-export interface BlobSnapshotsOptions extends Pick<SnapshotSpaceOptions, 'clock' | 'spareBytes'> {
+export interface BlobSnapshotsOptions
+  extends Pick<EngineSnapshotSpaceOptions, 'clock' | 'spareBytes'> {
   readonly files: Pick<BlobFiles, 'remove'>;
   readonly log: Logger;
   /** The allowance for collected files that are still pinned. */
@@ -26,7 +27,7 @@ export interface BlobSnapshotsOptions extends Pick<SnapshotSpaceOptions, 'clock'
 }
 
 interface Reader {
-  readonly guard: SnapshotGuard<EngineSnapshot>;
+  readonly guard: EngineSnapshotGuard<EngineSnapshot>;
   readonly ranges: readonly KeyRange[];
   readonly highestFile: number;
   readonly pinned: Set<number>;
@@ -34,7 +35,7 @@ interface Reader {
 
 export class BlobSnapshots {
   readonly #options: BlobSnapshotsOptions;
-  readonly #space: SnapshotSpace;
+  readonly #space: EngineSnapshotSpace;
   /** Oldest first. */
   readonly #open = new Set<Reader>();
   /**
@@ -51,7 +52,7 @@ export class BlobSnapshots {
 
   constructor(options: BlobSnapshotsOptions) {
     this.#options = options;
-    this.#space = new SnapshotSpace({
+    this.#space = new EngineSnapshotSpace({
       ...options,
       isHeld: () => this.isOverAllowance,
       expire: () => this.#expireOldest(),
@@ -67,7 +68,7 @@ export class BlobSnapshots {
   }
 
   open(database: EngineSnapshot, sees: Pick<Reader, 'ranges' | 'highestFile'>): EngineSnapshot {
-    const guard = new SnapshotGuard(database, () => this.#closed(reader));
+    const guard = new EngineSnapshotGuard(database, () => this.#closed(reader));
     const reader: Reader = { ...sees, guard, pinned: new Set() };
     this.#open.add(reader);
     return guard;

@@ -11,7 +11,7 @@ import type { WriteOperation } from '../engine.ts';
 import { beforeImagesRange } from '../keys.ts';
 import { LevelDatabase } from './level-database.ts';
 import { LevelSnapshots } from './level-snapshots.ts';
-import type { LevelSnapshot } from './snapshot-generation.ts';
+import type { LevelEngineSnapshot } from './snapshot-generation.ts';
 
 const ALL: KeyRange = { start: EMPTY, end: EMPTY };
 const PAGE = { limit: 1e6, bytesMax: 1e9 };
@@ -48,7 +48,7 @@ function puts(value: string, count = KEYS): WriteOperation[] {
 }
 
 /** How often each value occurs. */
-async function valuesIn(snapshot: LevelSnapshot, range = ALL, reverse = false) {
+async function valuesIn(snapshot: LevelEngineSnapshot, range = ALL, reverse = false) {
   const counts: Record<string, number> = {};
   for (const { value } of (await snapshot.scan({ ...range, ...PAGE, reverse })).entries) {
     counts[`${value}`] = (counts[`${value}`] ?? 0) + 1;

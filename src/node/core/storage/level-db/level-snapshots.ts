@@ -9,13 +9,14 @@
 import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import type { WriteOperation } from '../engine.ts';
+import { EngineSnapshotSpace, type EngineSnapshotSpaceOptions } from '../engine-snapshot-space.ts';
 import { beforeImagesRange } from '../keys.ts';
 import { readPages } from '../read-pages.ts';
-import { SnapshotSpace, type SnapshotSpaceOptions } from '../snapshot-space.ts';
 import { type LevelDatabase, PIECE_OPERATIONS } from './level-database.ts';
-import { type LevelSnapshot, SnapshotGeneration } from './snapshot-generation.ts';
+import { EngineSnapshotGeneration, type LevelEngineSnapshot } from './snapshot-generation.ts';
 
-export interface LevelSnapshotsOptions extends Pick<SnapshotSpaceOptions, 'clock' | 'spareBytes'> {
+export interface LevelSnapshotsOptions
+  extends Pick<EngineSnapshotSpaceOptions, 'clock' | 'spareBytes'> {
   readonly database: LevelDatabase;
   readonly observer: Observer;
   /** The memory limit for the before-images of all snapshots. */
@@ -29,16 +30,16 @@ const PURGE_PAGE = { limit: 4096, bytesMax: 1024 * 1024, keysOnly: true };
 export class LevelSnapshots {
   readonly #options: LevelSnapshotsOptions;
   /** Generations in use that were opened before the latest write. No snapshot joins them. */
-  readonly #frozen = new Set<SnapshotGeneration>();
-  readonly #space: SnapshotSpace;
+  readonly #frozen = new Set<EngineSnapshotGeneration>();
+  readonly #space: EngineSnapshotSpace;
   #generations = 0;
-  #current: SnapshotGeneration;
+  #current: EngineSnapshotGeneration;
   #purging = Promise.resolve();
   #isClosed = false;
 
   private constructor(options: LevelSnapshotsOptions) {
     this.#options = options;
-    this.#space = new SnapshotSpace({
+    this.#space = new EngineSnapshotSpace({
       ...options,
       isHeld: () => this.#spilled().length > 0,
       expire: () => {
@@ -55,7 +56,7 @@ export class LevelSnapshots {
     return snapshots;
   }
 
-  open(ranges: readonly KeyRange[]): LevelSnapshot {
+  open(ranges: readonly KeyRange[]): LevelEngineSnapshot {
     return this.#current.open(ranges);
   }
 
@@ -83,9 +84,9 @@ export class LevelSnapshots {
     return this.#purging;
   }
 
-  #newGeneration(ready: Promise<void>): SnapshotGeneration {
+  #newGeneration(ready: Promise<void>): EngineSnapshotGeneration {
     this.#generations += 1;
-    return new SnapshotGeneration({
+    return new EngineSnapshotGeneration({
       database: this.#options.database,
       number: this.#generations,
       ready,
@@ -94,7 +95,7 @@ export class LevelSnapshots {
   }
 
   async #capture(
-    generation: SnapshotGeneration,
+    generation: EngineSnapshotGeneration,
     operations: readonly WriteOperation[],
   ): Promise<void> {
     if (!generation.isInUse) return;
@@ -130,11 +131,11 @@ export class LevelSnapshots {
     } else this.#expire(largest);
   }
 
-  #spilled(): readonly SnapshotGeneration[] {
+  #spilled(): readonly EngineSnapshotGeneration[] {
     return [...this.#frozen].filter(({ images }) => images.spilledRange !== undefined);
   }
 
-  #expire(generation: SnapshotGeneration): void {
+  #expire(generation: EngineSnapshotGeneration): void {
     this.#options.observer.log.warn(
       {},
       'Storage snapshot expired because it retains overwritten values and the disk is short of space',
@@ -143,7 +144,7 @@ export class LevelSnapshots {
     this.#release(generation);
   }
 
-  #release(generation: SnapshotGeneration): void {
+  #release(generation: EngineSnapshotGeneration): void {
     if (!this.#frozen.delete(generation)) return;
     generation.images.releaseMemory();
     const range = generation.images.spilledRange;

@@ -9,14 +9,14 @@ import {
   type KeyRange,
 } from '../../../../lib/kernel/bytes.ts';
 import type { EngineSnapshot, ScanOptions, ScanPage } from '../engine.ts';
+import { assertCovered } from '../engine-snapshot-guard.ts';
 import { beforeImagesRange } from '../keys.ts';
 import { scanMerged } from '../merged-scan.ts';
-import { SnapshotExpiredError } from '../scan-at.ts';
-import { assertCovered } from '../snapshot-guard.ts';
+import { EngineSnapshotExpiredError } from '../scan-at.ts';
 import { BeforeImages } from './before-images.ts';
 import type { LevelDatabase } from './level-database.ts';
 
-export interface LevelSnapshot extends EngineSnapshot {
+export interface LevelEngineSnapshot extends EngineSnapshot {
   scan(options: ScanOptions): Promise<ScanPage>;
 }
 
@@ -26,15 +26,15 @@ interface GenerationOptions {
   /** Resolves when LevelDB has the state of this generation. */
   readonly ready: Promise<void>;
   /** Called whenever the last open snapshot closes. */
-  readonly onUnused: (generation: SnapshotGeneration) => void;
+  readonly onUnused: (generation: EngineSnapshotGeneration) => void;
 }
 
 const HIDDEN = beforeImagesRange();
 
-export class SnapshotGeneration {
+export class EngineSnapshotGeneration {
   readonly images: BeforeImages;
   readonly #options: GenerationOptions;
-  readonly #open = new Map<LevelSnapshot, readonly KeyRange[]>();
+  readonly #open = new Map<LevelEngineSnapshot, readonly KeyRange[]>();
   #isExpired = false;
 
   constructor(options: GenerationOptions) {
@@ -47,9 +47,9 @@ export class SnapshotGeneration {
     return this.#open.size > 0 && !this.#isExpired;
   }
 
-  open(ranges: readonly KeyRange[]): LevelSnapshot {
+  open(ranges: readonly KeyRange[]): LevelEngineSnapshot {
     const isExpired = (): boolean => this.#isExpired;
-    const snapshot: LevelSnapshot = {
+    const snapshot: LevelEngineSnapshot = {
       get isExpired() {
         return isExpired();
       },
@@ -93,7 +93,7 @@ export class SnapshotGeneration {
       overlay: (range) => this.images.overlay(range, options.reverse ?? false),
       hidden: HIDDEN,
     });
-    if (this.#isExpired) throw new SnapshotExpiredError();
+    if (this.#isExpired) throw new EngineSnapshotExpiredError();
     return page;
   }
 }

@@ -29,11 +29,11 @@ import type {
   WriteOperation,
 } from '../engine.ts';
 import { writeFailure } from '../engine-errors.ts';
+import { EngineSnapshotGuard } from '../engine-snapshot-guard.ts';
 import { isRaftKey, mayHoldRaft, writeCounterKey } from '../keys.ts';
 import { DELETED, scanMerged } from '../merged-scan.ts';
 import { scanAt } from '../scan-at.ts';
 import type { SegmentLog } from '../segment-log/segment-log.ts';
-import { SnapshotGuard } from '../snapshot-guard.ts';
 import type { SortedMap } from '../sorted-map.ts';
 import { WriteBuffer } from '../write-buffer.ts';
 import { type LogPosition, putPosition } from './log-position.ts';
@@ -130,13 +130,13 @@ export class LoggedEngine implements Engine {
     const raft = ranges.some(mayHoldRaft) ? this.#raft.records() : [];
     const layers = [...raft, ...this.#state()].filter(({ bytes }) => bytes > 0);
     const copies = layers.map((layer) => layer.copy());
-    return new SnapshotGuard(new LoggedSnapshot(this.#database.snapshot(ranges), copies));
+    return new EngineSnapshotGuard(new LoggedSnapshot(this.#database.snapshot(ranges), copies));
   }
 
   scan(options: ScanOptions): Promise<ScanPage> {
     return this.#guard.run(() =>
       scanAt(this, options, (guard) => {
-        assert(guard instanceof SnapshotGuard, 'The snapshot belongs to another engine');
+        assert(guard instanceof EngineSnapshotGuard, 'The snapshot belongs to another engine');
         return guard.read((opened) => {
           assert(opened instanceof LoggedSnapshot, 'The snapshot belongs to another engine');
           const { database: snapshot, layers } = opened;

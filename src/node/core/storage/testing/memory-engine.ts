@@ -14,8 +14,8 @@ import type {
   ScanPage,
   WriteOperation,
 } from '../engine.ts';
+import { assertCovered } from '../engine-snapshot-guard.ts';
 import { PageBuilder } from '../page-builder.ts';
-import { assertCovered } from '../snapshot-guard.ts';
 import { SortedMap } from '../sorted-map.ts';
 
 /**

@@ -16,8 +16,8 @@
 
 import type { CallOptions } from '../../../../lib/backup/api/call-options.ts';
 import type {
-  SnapshotRequest,
-  SnapshotShard,
+  ClusterSnapshotRequest,
+  ClusterSnapshotShard,
 } from '../../../../lib/backup/api/snapshot-service.ts';
 import { describeBytes, toHex } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
@@ -25,22 +25,27 @@ import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../../lib/kernel/ids.ts';
 import { Coverage, type ReportedShard } from './coverage.ts';
 import { checkListSize } from './list-size.ts';
-import type { ShardReports, ShardState, SnapshotParticipant, WantedState } from './participant.ts';
+import type {
+  ClusterSnapshotParticipant,
+  ShardReports,
+  ShardState,
+  WantedState,
+} from './participant.ts';
 import { type Poll, pollStores, type StoreFailures } from './poll-stores.ts';
 
-export interface AttemptOptions extends SnapshotRequest, CallOptions {
+export interface AttemptOptions extends ClusterSnapshotRequest, CallOptions {
   readonly id: string;
   readonly clock: Clock;
   readonly storeIds: readonly StoreId[];
   /** The store of this node, or NO_ID. */
   readonly localStoreId: StoreId;
-  readonly participant: (storeId: StoreId) => SnapshotParticipant;
+  readonly participant: (storeId: StoreId) => ClusterSnapshotParticipant;
 }
 
 export interface TakenSnapshot {
   readonly takenAt: number;
   readonly pauseMs: number;
-  readonly shards: readonly SnapshotShard[];
+  readonly shards: readonly ClusterSnapshotShard[];
 }
 
 /** A shard changed between its report and its confirmation. */
@@ -186,7 +191,7 @@ export class Attempt {
     await this.#poll({ call: (storeId) => this.#participant(storeId).resume(id), deadline });
   }
 
-  #describe(shards: readonly (ReportedShard & WantedState)[]): SnapshotShard[] {
+  #describe(shards: readonly (ReportedShard & WantedState)[]): ClusterSnapshotShard[] {
     const { localStoreId } = this.#options;
     return shards.map((shard) => {
       const { shardId, start, end, lastVersion, sizeBytes, storeId: leader } = shard;
@@ -208,7 +213,7 @@ export class Attempt {
     });
   }
 
-  #participant(storeId: StoreId): SnapshotParticipant {
+  #participant(storeId: StoreId): ClusterSnapshotParticipant {
     return this.#options.participant(storeId);
   }
 

@@ -1,4 +1,4 @@
-// The client and the handler of the peer calls to a store's `SnapshotParticipant`.
+// The client and the handler of the peer calls to a store's `ClusterSnapshotParticipant`.
 
 import { readWithinBudget } from '../../../../lib/backup/api/page-budget.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -13,7 +13,7 @@ import { fromErrorMessage } from '../../../../lib/wire/protobuf/error-codec.ts';
 import type { IncomingCall, Transport } from '../../../core/transport/transport.ts';
 import type { AddressBook } from '../../../prophet/client/address-book.ts';
 import { checkListSize } from './list-size.ts';
-import type { SnapshotParticipant } from './participant.ts';
+import type { ClusterSnapshotParticipant } from './participant.ts';
 
 export interface RemoteStore {
   readonly transport: Pick<Transport, 'call'>;
@@ -25,7 +25,7 @@ export interface RemoteStore {
 
 type Call = NonNullable<BackupRequestInit['call']>;
 
-export function remoteParticipant(store: RemoteStore): SnapshotParticipant {
+export function remoteParticipant(store: RemoteStore): ClusterSnapshotParticipant {
   const call = (snapshotId: string, what: Call): Promise<BackupResponse['result']> =>
     callStore(store, { snapshotId, call: what });
   const unexpected = (): never => {
@@ -61,7 +61,7 @@ export function remoteParticipant(store: RemoteStore): SnapshotParticipant {
 
 export async function handleBackupCall(
   { snapshotId: id, call }: BackupRequest,
-  store: SnapshotParticipant,
+  store: ClusterSnapshotParticipant,
   incoming: IncomingCall,
 ): Promise<BackupResponseInit> {
   switch (call.case) {

@@ -5,7 +5,7 @@
 import { TTL_MS_MAX } from '../../../../lib/api/kv/kv-limits.ts';
 import type { BatchEntry } from '../../../../lib/api/kv/kv-types.ts';
 import { type Entry, encodedSize, encodeEntries } from '../../../../lib/backup/api/entries.ts';
-import type { SnapshotPage } from '../../../../lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotPage } from '../../../../lib/backup/api/snapshot-service.ts';
 import {
   compareBytes,
   describeBytes,
@@ -20,12 +20,12 @@ import { CorruptRecordError } from '../../../core/storage/checksum.ts';
 import { dataRange, userKeyOf } from '../../../core/storage/keys.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import { decodeValue } from '../../kv/state/record.ts';
-import type { OpenSnapshots, Pin } from './open-snapshots.ts';
+import type { ClusterSnapshots, Pin } from './cluster-snapshots.ts';
 import type { PagePosition } from './participant.ts';
 
 export interface PageReaderOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'storeId' | 'recordCorrupted'> {
-  readonly snapshots: OpenSnapshots;
+  readonly snapshots: ClusterSnapshots;
 }
 
 /** A page ends with the entry that reaches this size. */
@@ -47,7 +47,7 @@ export class PageReader {
     this.#reads = new Semaphore({ clock: options.clock, callsMax: READS_MAX });
   }
 
-  async read(id: string, position: PagePosition): Promise<SnapshotPage> {
+  async read(id: string, position: PagePosition): Promise<ClusterSnapshotPage> {
     const { clock, observer } = this.#options;
     checkStart(this.#requirePin(id, position.shardId), position.start);
     await this.#reads.acquire(clock.now() + WAIT_MS_MAX);
@@ -62,7 +62,10 @@ export class PageReader {
     }
   }
 
-  async #readPage(id: string, { shardId, start: first }: PagePosition): Promise<SnapshotPage> {
+  async #readPage(
+    id: string,
+    { shardId, start: first }: PagePosition,
+  ): Promise<ClusterSnapshotPage> {
     const entries: Entry[] = [];
     let start = first;
     let bytes = 0;

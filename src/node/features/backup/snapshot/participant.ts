@@ -1,11 +1,11 @@
 // A store's side of a cluster snapshot, as its coordinator (`attempt.ts`) calls it. Every call may
 // be repeated, delayed or lost. Failures are MatrixErrors.
 
-import type { SnapshotPage } from '../../../../lib/backup/api/snapshot-service.ts';
+import type { ClusterSnapshotPage } from '../../../../lib/backup/api/snapshot-service.ts';
 import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 
-export interface SnapshotParticipant {
+export interface ClusterSnapshotParticipant {
   /** Opens the snapshot, wakes all replicas, and reports the leaders that reach their quorum. */
   prepare(id: string): Promise<ShardReports>;
   /**
@@ -19,7 +19,7 @@ export interface SnapshotParticipant {
   confirm(id: string, states: readonly ShardState[]): Promise<Confirmation>;
   /** Resumes all writes. The snapshot cannot pause them again. */
   resume(id: string): Promise<void>;
-  read(id: string, position: PagePosition): Promise<SnapshotPage>;
+  read(id: string, position: PagePosition): Promise<ClusterSnapshotPage>;
   renew(id: string, doneShardIds: readonly ShardId[]): Promise<void>;
   release(id: string): Promise<void>;
 }

@@ -1,13 +1,13 @@
-// Implements `SnapshotService` on any node. It keeps no state between calls: the stores hold the
-// snapshots, and free them when their leases expire.
+// Implements `ClusterSnapshotService` on any node. It keeps no state between calls: the stores hold
+// the snapshots, and free them when their leases expire.
 
 import type { CallOptions } from '../../../../lib/backup/api/call-options.ts';
 import type {
   ClusterSnapshot,
+  ClusterSnapshotPage,
+  ClusterSnapshotRequest,
+  ClusterSnapshotService,
   PageRequest,
-  SnapshotPage,
-  SnapshotRequest,
-  SnapshotService,
 } from '../../../../lib/backup/api/snapshot-service.ts';
 import { toHex } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
@@ -21,10 +21,10 @@ import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import { readPolicy } from '../../../server/auth/read-policy.ts';
 import { Attempt, VoidedError } from './attempt.ts';
 import { remoteParticipant } from './backup-calls.ts';
-import type { SnapshotParticipant } from './participant.ts';
+import type { ClusterSnapshotParticipant } from './participant.ts';
 import { pollStores } from './poll-stores.ts';
 
-export interface SnapshotCoordinatorOptions {
+export interface ClusterSnapshotCoordinatorOptions {
   readonly clock: Clock;
   /** Real randomness, because snapshot ids must never repeat. */
   readonly random: Random;
@@ -35,7 +35,7 @@ export interface SnapshotCoordinatorOptions {
   readonly prophet: ProphetService;
   /** Its id is NO_ID on a node without a store. */
   readonly store: { readonly storeId: StoreId };
-  readonly participant: SnapshotParticipant;
+  readonly participant: ClusterSnapshotParticipant;
 }
 
 interface Broadcast {
@@ -52,14 +52,14 @@ const CALL_MS = 10_000;
 /** An attempt ends this long before its deadline, so that the caller learns the reason. */
 const MARGIN_MS = 250;
 
-export class SnapshotCoordinator implements SnapshotService {
-  readonly #options: SnapshotCoordinatorOptions;
+export class ClusterSnapshotCoordinator implements ClusterSnapshotService {
+  readonly #options: ClusterSnapshotCoordinatorOptions;
 
-  constructor(options: SnapshotCoordinatorOptions) {
+  constructor(options: ClusterSnapshotCoordinatorOptions) {
     this.#options = options;
   }
 
-  async create(request: SnapshotRequest, options: CallOptions): Promise<ClusterSnapshot> {
+  async create(request: ClusterSnapshotRequest, options: CallOptions): Promise<ClusterSnapshot> {
     const { random, observer } = this.#options;
     const id = toHex(generateBytes(random, ID_BYTES));
     const count = (result: 'ok' | 'voided' | 'failed'): void =>
@@ -78,7 +78,7 @@ export class SnapshotCoordinator implements SnapshotService {
     }
   }
 
-  async read(request: PageRequest, { deadline }: CallOptions): Promise<SnapshotPage> {
+  async read(request: PageRequest, { deadline }: CallOptions): Promise<ClusterSnapshotPage> {
     const { id, shardId, storeId, start } = request;
     return await this.#participant(storeId, deadline).read(id, { shardId, start });
   }
@@ -92,7 +92,7 @@ export class SnapshotCoordinator implements SnapshotService {
   }
 
   async #create(
-    request: SnapshotRequest & { readonly id: string },
+    request: ClusterSnapshotRequest & { readonly id: string },
     { deadline: callerDeadline, signal }: CallOptions,
   ): Promise<ClusterSnapshot> {
     const deadline = callerDeadline - MARGIN_MS;
@@ -136,7 +136,7 @@ export class SnapshotCoordinator implements SnapshotService {
 
   /** Calls each store once, and ignores its failure. */
   async #broadcast(
-    call: (store: SnapshotParticipant) => Promise<void>,
+    call: (store: ClusterSnapshotParticipant) => Promise<void>,
     { storeIds, awaitedStoreIds, deadline: callerDeadline }: Broadcast,
   ): Promise<void> {
     const { clock } = this.#options;
@@ -150,7 +150,7 @@ export class SnapshotCoordinator implements SnapshotService {
     });
   }
 
-  #participant(storeId: StoreId, deadline: number): SnapshotParticipant {
+  #participant(storeId: StoreId, deadline: number): ClusterSnapshotParticipant {
     const { transport, addressBook, store } = this.#options;
     if (storeId === store.storeId) return this.#options.participant;
     return remoteParticipant({ transport, addressBook, storeId, deadline });

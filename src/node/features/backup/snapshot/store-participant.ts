@@ -3,8 +3,8 @@
 // because the coordinator asks again.
 
 import {
+  type ClusterSnapshotPage,
   SNAPSHOT_LEASE_MS,
-  type SnapshotPage,
 } from '../../../../lib/backup/api/snapshot-service.ts';
 import { toHex } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
@@ -17,9 +17,10 @@ import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { KvLeader } from '../../kv/kv-leader.ts';
 import type { KvReplica } from '../../kv/kv-shards.ts';
-import { OpenSnapshots } from './open-snapshots.ts';
+import { ClusterSnapshots } from './cluster-snapshots.ts';
 import { PageReader } from './page-reader.ts';
 import {
+  type ClusterSnapshotParticipant,
   type Confirmation,
   isSameState,
   type PagePosition,
@@ -27,7 +28,6 @@ import {
   type ShardReport,
   type ShardReports,
   type ShardState,
-  type SnapshotParticipant,
   type WantedState,
 } from './participant.ts';
 import { WritePause } from './write-pause.ts';
@@ -46,11 +46,11 @@ const READ_WAIT_MS = 1000;
 const PREPARED_LEASE_MS = 15_000;
 const PROCESS_ID_BYTES = 12;
 
-export class StoreParticipant implements SnapshotParticipant, ShardService {
+export class StoreParticipant implements ClusterSnapshotParticipant, ShardService {
   readonly kind: ShardKind;
   readonly #options: StoreParticipantOptions;
   readonly #pause: WritePause;
-  readonly #snapshots: OpenSnapshots;
+  readonly #snapshots: ClusterSnapshots;
   readonly #pages: PageReader;
   #processId: string | undefined;
   /** Shared, so that calls do not pile up in the queue of a stalled store loop. */
@@ -61,7 +61,7 @@ export class StoreParticipant implements SnapshotParticipant, ShardService {
     this.#options = options;
     this.kind = options.shards.kind;
     this.#pause = new WritePause(options);
-    this.#snapshots = new OpenSnapshots({ ...options, pause: this.#pause });
+    this.#snapshots = new ClusterSnapshots({ ...options, pause: this.#pause });
     this.#pages = new PageReader({ ...options, snapshots: this.#snapshots });
   }
 
@@ -152,7 +152,7 @@ export class StoreParticipant implements SnapshotParticipant, ShardService {
     this.#snapshots.resume(id);
   }
 
-  read(id: string, position: PagePosition): Promise<SnapshotPage> {
+  read(id: string, position: PagePosition): Promise<ClusterSnapshotPage> {
     return this.#pages.read(id, position);
   }
 

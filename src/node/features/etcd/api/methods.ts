@@ -24,7 +24,7 @@ import { KvCalls, type KvCallsOptions } from './kv-calls.ts';
 import { LeaseCalls, type LeaseCallsOptions } from './lease-calls.ts';
 import { type MemberListOptions, memberList } from './member-list.ts';
 import { QueueCalls, type QueueCallsOptions } from './queue-calls.ts';
-import { SnapshotCalls } from './snapshot-calls.ts';
+import { EtcdSnapshotCalls } from './snapshot-calls.ts';
 
 export interface MethodsOptions
   extends AuthCallsOptions,
@@ -71,7 +71,7 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
   const leases = new LeaseCalls(options);
   const queues = new QueueCalls({ ...options, kv, leases });
   const cluster = new ClusterCalls(options);
-  const snapshots = new SnapshotCalls(options);
+  const snapshots = new EtcdSnapshotCalls(options);
   const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive, leaseLeases } = Lease.methods;
   const { campaign, proclaim, leader, observe, resign } = Election.methods;
   const { alarm, status, defragment, snapshot } = Maintenance.methods;

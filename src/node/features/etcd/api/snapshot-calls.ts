@@ -1,7 +1,7 @@
 // etcd's `Snapshot` call, which `etcdctl snapshot save` makes. The node reads the keys of one
 // revision from the leader as fast as the client takes them, and writes etcd's file from them.
 
-import { SnapshotWriter } from '../../../../lib/etcd-snapshot/snapshot-writer.ts';
+import { EtcdSnapshotWriter } from '../../../../lib/etcd-snapshot/snapshot-writer.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import {
@@ -16,12 +16,12 @@ import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-c
 import { CODE, EtcdError, etcdError } from '../etcd-error.ts';
 import { LEASES_MAX, TTL_SECONDS_MIN } from '../etcd-limits.ts';
 
-export interface SnapshotCallsOptions {
+export interface EtcdSnapshotCallsOptions {
   readonly clock: Clock;
   readonly router: KeyspaceRouter;
 }
 
-interface Stream extends SnapshotCallsOptions {
+interface Stream extends EtcdSnapshotCallsOptions {
   readonly call: EtcdCall;
   readonly sink: ResponseSink<SnapshotResponseInit>;
 }
@@ -42,11 +42,11 @@ const PAGE_MS_MAX = 300_000;
 /** Below the limit on a message that most gRPC clients have. */
 const BLOB_BYTES_MAX = 1024 * 1024;
 
-export class SnapshotCalls {
-  readonly #options: SnapshotCallsOptions;
+export class EtcdSnapshotCalls {
+  readonly #options: EtcdSnapshotCallsOptions;
   readonly #running = new Map<string, number>();
 
-  constructor(options: SnapshotCallsOptions) {
+  constructor(options: EtcdSnapshotCallsOptions) {
     this.#options = options;
   }
 
@@ -78,7 +78,7 @@ async function sendSnapshot(stream: Stream, users: Uint8Array): Promise<void> {
   const { header, value: first } = await readPage();
   const ttls = await readTtls(stream, header.clusterId);
   const leasesMax = ttls.size + Math.min(first.count, LEASES_MAX);
-  const writer = new SnapshotWriter(
+  const writer = new EtcdSnapshotWriter(
     {
       revision: header.revision,
       keys: first.count,

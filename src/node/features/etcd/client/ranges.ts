@@ -79,7 +79,7 @@ export function readRanges(
   queries: readonly RangeQuery[],
   context: KeyspaceContext,
 ): Promise<RangeResult[]> {
-  // An attempt that is repeated for lack of memory replaces the hold of the earlier one.
+  // An attempt that is repeated for lack of memory replaces the safe point of the earlier one.
   const reader = router.newReader();
   const call = { ...context, allowsFollower: true };
   return withinBudget(context, () => attemptRanges(router, { queries, reader }, call));
@@ -120,7 +120,7 @@ async function attemptRanges(
     }
   }
   if (bytes <= HELD_BYTES_MAX) return held;
-  // The last range may have been the one that made the response large, so there is no hold yet.
+  // The last range may be the one that made the response large, so there is no safe point yet.
   if (queries.length > 1) {
     const query = { request: NO_KEYS, position: queries[0]?.position };
     await new RangeCursor(router, query, { reader, neededRevision: oldest }).next(

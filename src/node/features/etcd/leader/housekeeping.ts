@@ -35,7 +35,8 @@ interface Mark {
   readonly at: number;
 }
 
-interface Hold {
+/** A revision that a paged read still needs, and that no trim may pass. */
+interface SafePoint {
   readonly revision: number;
   readonly until: number;
 }
@@ -47,11 +48,11 @@ const TIMESTAMP_EVERY_MS = 60_000;
 /** The delay between `compact` and `trim`, in which responses and watches can finish reading. */
 const TRIM_DELAY_MS = 2000;
 /** How long a revision is kept for the next page of a response. */
-const HOLD_MS = 60_000;
-/** Beyond this, the reader that has paused longest loses its hold. */
-const HOLDS_MAX = 4096;
-/** Below this used part of the quota and the index memory, no hold is ended. */
-const HOLDS_USED_MAX = 0.9;
+const SAFE_POINT_MS = 60_000;
+/** Beyond this, the reader that has paused longest loses its safe point. */
+const SAFE_POINTS_MAX = 4096;
+/** Below this used part of the quota and the index memory, no safe point is ended. */
+const SAFE_POINTS_USED_MAX = 0.9;
 const MARKS_PER_RETENTION = 10;
 /** A keyspace that uses 80 % of its quota is compacted early if its history takes 10 %. */
 const EARLY_COMPACTION = { usedMin: 0.8, historyMin: 0.1 };
@@ -65,7 +66,7 @@ export class Housekeeping {
   /** The compaction that is trimmed next. */
   #compaction: Mark | undefined;
   /** The revisions that paged reads still need, by reader, or else by the negated revision. */
-  readonly #holds = new Map<number, Hold>();
+  readonly #safePoints = new Map<number, SafePoint>();
   /** The revisions that the reads in progress need. A keyspace runs at most two. */
   readonly readings: number[] = [];
 
@@ -83,19 +84,22 @@ export class Housekeeping {
     return (leases.size > 0 && !state.readOnly) || state.trimmed < state.compacted;
   }
 
-  /** Keeps a revision for the reader's next page. Readers without an id share its hold. */
-  hold(reader: number, revision: number): void {
+  /** Keeps a revision for the reader's next page. Readers without an id share its safe point. */
+  setSafePoint(reader: number, revision: number): void {
     const key = reader || -revision;
-    this.#holds.delete(key);
-    this.#holds.set(key, { revision, until: this.#options.clock.now() + HOLD_MS });
-    forgetOldest(this.#holds, HOLDS_MAX);
+    this.#safePoints.delete(key);
+    this.#safePoints.set(key, { revision, until: this.#options.clock.now() + SAFE_POINT_MS });
+    forgetOldest(this.#safePoints, SAFE_POINTS_MAX);
   }
 
-  /** Ends the reader's hold shortly, because its last page may be repeated. */
+  /** Ends the reader's safe point shortly, because its last page may be repeated. */
   release(reader: number): void {
-    const hold = this.#holds.get(reader);
-    if (hold === undefined) return;
-    this.#holds.set(reader, { ...hold, until: this.#options.clock.now() + TRIM_DELAY_MS });
+    const safePoint = this.#safePoints.get(reader);
+    if (safePoint === undefined) return;
+    this.#safePoints.set(reader, {
+      ...safePoint,
+      until: this.#options.clock.now() + TRIM_DELAY_MS,
+    });
   }
 
   /** Called at each tick, and after each of its commands. */
@@ -103,7 +107,7 @@ export class Housekeeping {
     const { machine, hasAppliedOwnTerm } = this.#replica;
     const now = this.#options.clock.now();
     const expired = this.#expiredRevision(now);
-    for (const [key, { until }] of this.#holds) if (until <= now) this.#holds.delete(key);
+    for (const [key, { until }] of this.#safePoints) if (until <= now) this.#safePoints.delete(key);
     if (!hasAppliedOwnTerm) return undefined;
     if (machine.state.phase === KeyspacePhase.DELETING) {
       const leases = take(machine.leases.all(), LEASES_PER_COMMAND);
@@ -142,13 +146,14 @@ export class Housekeeping {
       this.#compaction = { revision: goal, at: now };
     if (now - this.#compaction.at < TRIM_DELAY_MS) return undefined;
     let revision = Math.min(this.#compaction.revision, ...this.readings);
-    this.#endCostlyHolds(revision);
-    for (const hold of this.#holds.values()) revision = Math.min(revision, hold.revision);
+    this.#endCostlySafePoints(revision);
+    for (const safePoint of this.#safePoints.values())
+      revision = Math.min(revision, safePoint.revision);
     return revision > trimmed ? { case: 'trim', value: revision } : undefined;
   }
 
-  /** A slow reader renews its hold with each page, so it could keep writers out for hours. */
-  #endCostlyHolds(trimmed: number): void {
+  /** A slow reader renews its safe point with each page, so it could keep writers out for hours. */
+  #endCostlySafePoints(trimmed: number): void {
     const { disk, memory, observer } = this.#options;
     const replica = this.#replica;
     const { machine } = replica;
@@ -158,8 +163,8 @@ export class Housekeeping {
       isHistoryCostly({ used: machine.shareOf(charged), live: machine.shareOf(live) }) ||
       isHistoryCostly({ used: fill, live: (fill * live.indexBytes) / charged.indexBytes });
     if (!isCostly && !disk.isFull(replica)) return;
-    const costly = [...this.#holds].filter(([, { revision }]) => revision < trimmed);
-    for (const [key] of costly) this.#holds.delete(key);
+    const costly = [...this.#safePoints].filter(([, { revision }]) => revision < trimmed);
+    for (const [key] of costly) this.#safePoints.delete(key);
     if (costly.length === 0) return;
     observer.log.warn(
       { keyspace: keyspaceOf(replica.meta), readers: costly.length },
@@ -215,7 +220,7 @@ export class Housekeeping {
 
 /** True if a limit is near, and the history takes half of the room that the live keys leave. */
 function isHistoryCostly({ used, live }: { used: number; live: number }): boolean {
-  return used >= HOLDS_USED_MAX && used - live >= (1 - live) / 2;
+  return used >= SAFE_POINTS_USED_MAX && used - live >= (1 - live) / 2;
 }
 
 /** Limits an `expire` command, because the keyspace's other commands wait for it. */

@@ -147,21 +147,21 @@ export class KeyspaceReads {
     else if (!hasReached(leader, position)) throw etcdError('futureRevision');
     const at = position ?? after(request.revision > 0 ? request.revision : state.revision);
     let heldBytes = 0;
-    const hold = (bytes: number): void => {
+    const charge = (bytes: number): void => {
       if (!this.#sortMemory.take(name, bytes)) throw etcdError('tooManyRequests');
       heldBytes += bytes;
     };
     try {
-      const source = { revisions, flushed, hold };
+      const source = { revisions, flushed, charge };
       const isFirst = offset === 0 && !query.isRestarted;
       const steps = readRangePage({ request, position: at, offset, lastKey, isFirst }, source);
       const page = yield* this.#holding(leader, at, steps);
-      // A response that cannot start again after a trim needs a hold, which only the leader has.
-      const needsHold =
+      // A response that cannot restart after a trim needs a safe point, which only the leader has.
+      const needsSafePoint =
         page.totalBytes > HELD_BYTES_MAX || (position !== undefined && !page.isLast);
-      if (isFirst && needsHold && (isFollowerRead || isStaleRead)) throw leader.notLeader();
+      if (isFirst && needsSafePoint && (isFollowerRead || isStaleRead)) throw leader.notLeader();
       const needed = neededRevision || (page.isLast ? 0 : at.revision);
-      if (needed > 0) housekeepingOf(leader).hold(reader, needed);
+      if (needed > 0) housekeepingOf(leader).setSafePoint(reader, needed);
       else housekeepingOf(leader).release(reader);
       return { case: 'range', value: page };
     } finally {
@@ -181,7 +181,7 @@ export class KeyspaceReads {
       const housekeeping = this.#options.housekeepingOf(leader);
       // A poll does not read the rest of a revision.
       if (lastRevision > 0 && page.next?.subRevision !== 0)
-        housekeeping.hold(reader, from.revision);
+        housekeeping.setSafePoint(reader, from.revision);
       else housekeeping.release(reader);
       return { case: 'history', value: page };
     } catch (error) {
@@ -201,7 +201,7 @@ export class KeyspaceReads {
       for (;;) {
         if (machine.revisions !== revisions) throw leader.notLeader();
         requireReadable(leader);
-        // A trim that was proposed before the hold, or by another leader.
+        // A trim that was proposed before the safe point, or by another leader.
         if (isBefore(position, machine.trimmed))
           throw leader.isLeader ? etcdError('compacted') : leader.notLeader();
         const next = steps.next();

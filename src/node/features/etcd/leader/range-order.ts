@@ -33,7 +33,7 @@ export interface Source {
 
 export interface RangeSource extends Source {
   /** Reserves the memory of a value until the read ends. Throws EtcdError if there is none. */
-  hold(bytes: number): void;
+  charge(bytes: number): void;
 }
 
 export interface RemainingKeys {
@@ -101,7 +101,7 @@ function* batchesOf(ids: Uint32Array, { index }: Revisions): Generator<Batch> {
 }
 
 /** Keys that compare equal stay in ascending order. */
-function* sorted(query: PageQuery, { revisions, flushed, hold }: RangeSource): Steps<number[]> {
+function* sorted(query: PageQuery, { revisions, flushed, charge }: RangeSource): Steps<number[]> {
   const { request } = query;
   const { sortTarget, sortOrder, limit } = request;
   const wanted = limit > 0 ? limit + 1 : Number.POSITIVE_INFINITY;
@@ -119,7 +119,7 @@ function* sorted(query: PageQuery, { revisions, flushed, hold }: RangeSource): S
       if (sortTarget === Target.VALUE) {
         visits += 1 + (change.valueBytes >> 10);
         if (visits > VISITED_KEYS_MAX) throw etcdError('tooManyKeys');
-        hold(ITEM_BYTES + change.valueBytes);
+        charge(ITEM_BYTES + change.valueBytes);
         values.set(change.id, revisions.valueOf(change, flushed));
         yield RECORD_COST + change.valueBytes;
       }

@@ -6,7 +6,7 @@ import { ERROR } from '../../../../lib/grpc-server/http2/protocol.ts';
 import { noRequest, OK, type Status } from '../../../../lib/grpc-server/status.ts';
 import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Method } from '../../../../lib/wire/protobuf/service.ts';
-import type { Ticket } from '../../../server/admission.ts';
+import type { Allocation } from '../../../server/admission.ts';
 import { failureOf } from '../../../server/grpc/admitted-call.ts';
 import { RequestReader } from '../../../server/grpc/request-reader.ts';
 import { ResponseWriter } from '../../../server/grpc/response-writer.ts';
@@ -52,22 +52,22 @@ export async function serveStream(
   setMaxListeners(0, signal);
   // If the client can still read the status, the abort comes from a shutdown.
   signal.addEventListener('abort', () => end(statusOf(etcdError('stopped'))));
-  let ticket: Ticket | undefined;
+  let allocation: Allocation | undefined;
   try {
-    ticket = account.enter(0);
-    becomeWatcher(ticket, abort);
+    allocation = account.enter(0);
+    becomeWatcher(allocation, abort);
     await meter.run(requestsOf(reader, method.method), sink, { ...opened, signal });
     end(OK);
   } catch (error) {
     fail(error);
   } finally {
-    ticket?.release();
+    allocation?.release();
   }
 }
 
-function becomeWatcher(ticket: Ticket, abort: AbortController): void {
+function becomeWatcher(allocation: Allocation, abort: AbortController): void {
   try {
-    ticket.becomeWatcher(abort);
+    allocation.becomeWatcher(abort);
   } catch (error) {
     const isStopping = error instanceof MatrixError && error.code === 'UNAVAILABLE';
     throw isStopping ? etcdError('stopped') : error;

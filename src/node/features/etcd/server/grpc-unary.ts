@@ -48,13 +48,13 @@ async function sendLarge(
   { message, explain }: LargeResponse,
   options: AdmittedEtcdCall & RunningCall & { readonly method: UnaryMethod },
 ): Promise<number> {
-  const { method, opened, account, writer, ticket, abort, ports } = options;
+  const { method, opened, account, writer, allocation, abort, ports } = options;
   const { name, response: codec } = method.method;
   const sink = new GrpcSink({ ...ports, codec, writer, account, fail: () => abort.abort() });
   const { signal } = abort;
   signal.addEventListener('abort', () => sink.close());
   // Calls would deadlock if each kept this memory while it waits for that of a page.
-  ticket.reads?.release();
+  allocation.reads?.release();
   try {
     await sink.sendLarge(message, { ...opened, signal });
     return sink.largeBytes;

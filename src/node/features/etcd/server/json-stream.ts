@@ -65,7 +65,7 @@ export class JsonStream implements ResponseSink<object> {
   /** Like `run`, for the result of a unary method. */
   respond({ message, explain }: LargeResponse): Promise<string> {
     // Calls would deadlock if each kept this memory while it waits for that of a page.
-    this.#options.body.ticket.reads?.release();
+    this.#options.body.allocation.reads?.release();
     return this.#serve((call) =>
       this.sendLarge(message, call).catch((error: unknown) => Promise.reject(explain(error))),
     );

@@ -45,7 +45,7 @@ interface Pin extends Pinned, KeyRange {
   readonly version: number;
 }
 
-interface OpenSnapshot {
+interface OpenReadSnapshot {
   readonly pins: Pin[];
   readonly user: string;
   readonly memtable: Memtable;
@@ -72,7 +72,7 @@ const ONE_KEY = { limit: 1, reverse: false, keysOnly: false };
 
 export class Pins {
   readonly #options: PinsOptions;
-  readonly #open = new Map<string, OpenSnapshot>();
+  readonly #open = new Map<string, OpenReadSnapshot>();
   readonly #snapshots = new SharedLimit(SNAPSHOTS_MAX);
   readonly #memtables = new SharedLimit(MEMTABLES_MAX);
   readonly #expired = new Map<string, MatrixError>();
@@ -135,7 +135,7 @@ export class Pins {
   }
 
   /** The rejection is final, because the caller must not keep its pins elsewhere while it waits. */
-  #admit(user: string): OpenSnapshot {
+  #admit(user: string): OpenReadSnapshot {
     const number = Math.floor(this.#writtenBytes / MEMTABLE_BYTES);
     const retained = this.#retained(number);
     if (this.#snapshots.freeFor(user) < 1 || !(retained ?? this.#memtables.take(user, 1))) {

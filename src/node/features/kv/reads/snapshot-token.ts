@@ -1,4 +1,4 @@
-// The token of a snapshot lists its parts and their stores, so that every node can read it.
+// The token of a read snapshot lists its parts and their stores, so that every node can read it.
 
 import {
   compareBytes,
@@ -11,26 +11,26 @@ import { invalid, type MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { StoreId } from '../../../../lib/kernel/ids.ts';
 import { type Mark, SnapshotToken } from '../../../../lib/wire/gen/matrixkv/v1/reads_pb.ts';
 
-export interface Snapshot extends KeyRange {
+export interface ReadSnapshot extends KeyRange {
   readonly id: string;
   /** They cover the range. */
-  readonly parts: readonly SnapshotPart[];
+  readonly parts: readonly ReadSnapshotPart[];
 }
 
-export interface SnapshotPart extends KeyRange {
+export interface ReadSnapshotPart extends KeyRange {
   readonly storeId: StoreId;
   readonly mark: Mark;
 }
 
 export const SNAPSHOT_PARTS_MAX = 128;
 
-export function formatSnapshot({ id, start, parts }: Snapshot): string {
+export function formatSnapshot({ id, start, parts }: ReadSnapshot): string {
   const sorted = parts.toSorted((a, b) => compareBytes(a.start, b.start));
   return view(SnapshotToken.encode({ id, start, parts: sorted })).toString('base64url');
 }
 
 /** Throws INVALID_ARGUMENT. */
-export function parseSnapshot(token: string): Snapshot {
+export function parseSnapshot(token: string): ReadSnapshot {
   const { id, start, parts: listed } = decode(token);
   if (listed.length === 0 || listed.length > SNAPSHOT_PARTS_MAX) throw malformed();
   const parts = listed.map(({ end, storeId, mark }, at) => {

@@ -24,18 +24,18 @@ export interface GrowingShard {
 
 const CAPACITIES_MAX = 2;
 /** The longest time that one split, including its retries, may delay writes. */
-const HOLD_MS_MAX = 5000;
+const THROTTLE_MS_MAX = 5000;
 const RETRY_AFTER_MS = 50;
 
 /** When throttling began, and at which generation of the shard. */
-interface Hold {
+interface Throttling {
   readonly generation: number;
   readonly sinceMs: number;
 }
 
 export class GrowthThrottle {
   readonly #options: GrowthThrottleOptions;
-  readonly #holds = new Map<ShardId, Hold>();
+  readonly #throttled = new Map<ShardId, Throttling>();
 
   constructor(options: GrowthThrottleOptions) {
     this.#options = options;
@@ -46,10 +46,11 @@ export class GrowthThrottle {
     const { shardId, sizeBytes } = shard;
     const { clock, capacityBytes } = this.#options;
     if (sizeBytes < CAPACITIES_MAX * capacityBytes) {
-      this.#holds.delete(shardId);
+      this.#throttled.delete(shardId);
       return undefined;
     }
-    if (!isSplitting() || clock.now() - this.#heldSince(shard) >= HOLD_MS_MAX) return undefined;
+    if (!isSplitting() || clock.now() - this.#throttledSince(shard) >= THROTTLE_MS_MAX)
+      return undefined;
     const text =
       `Shard ${shardId} rejects new data until it is split: ` +
       `it holds ${sizeBytes} bytes, and its capacity is ${capacityBytes}`;
@@ -57,14 +58,14 @@ export class GrowthThrottle {
   }
 
   forget(shardId: ShardId): void {
-    this.#holds.delete(shardId);
+    this.#throttled.delete(shardId);
   }
 
-  #heldSince({ shardId, generation }: GrowingShard): number {
-    const known = this.#holds.get(shardId);
+  #throttledSince({ shardId, generation }: GrowingShard): number {
+    const known = this.#throttled.get(shardId);
     if (known?.generation === generation) return known.sinceMs;
     const sinceMs = this.#options.clock.now();
-    this.#holds.set(shardId, { generation, sinceMs });
+    this.#throttled.set(shardId, { generation, sinceMs });
     return sinceMs;
   }
 }

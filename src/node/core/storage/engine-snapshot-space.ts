@@ -7,7 +7,7 @@ import type { DiskSpace } from '../../../lib/kernel/cluster/disk-level.ts';
 /** Measures the spare space, which is negative when space is short. Never rejects. */
 export type SpareBytes = () => Promise<number>;
 
-export interface SnapshotSpaceOptions {
+export interface EngineSnapshotSpaceOptions {
   readonly clock: Clock;
   /** Unlimited by default. */
   readonly spareBytes?: SpareBytes | undefined;
@@ -31,13 +31,13 @@ export function spareBytesOf({ capacityBytes, freeBytes }: DiskSpace, fullPercen
 }
 
 /** Polls the spare space while snapshots hold some, because other programs also fill a volume. */
-export class SnapshotSpace {
-  readonly #options: SnapshotSpaceOptions;
+export class EngineSnapshotSpace {
+  readonly #options: EngineSnapshotSpaceOptions;
   #timer: Timer | undefined;
   #isChecking = false;
   #isClosed = false;
 
-  constructor(options: SnapshotSpaceOptions) {
+  constructor(options: EngineSnapshotSpaceOptions) {
     this.#options = options;
   }
 

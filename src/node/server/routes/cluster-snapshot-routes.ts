@@ -10,9 +10,9 @@ import {
   snapshotToJson,
 } from '../../../lib/backup/api/snapshot-codec.ts';
 import {
+  type ClusterSnapshotRequest,
+  type ClusterSnapshotService,
   PAUSE_MS_MAX,
-  type SnapshotRequest,
-  type SnapshotService,
 } from '../../../lib/backup/api/snapshot-service.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
@@ -38,7 +38,10 @@ const SNAPSHOT_ID = /^[0-9a-f]{32}$/;
 /** Fits the most shard ids, each with 16 digits. */
 const RENEW_BYTES_MAX = 1024 * 1024;
 
-export function snapshotRoutes(snapshots: SnapshotService, keyspaces: KeyspaceService): Route[] {
+export function clusterSnapshotRoutes(
+  snapshots: ClusterSnapshotService,
+  keyspaces: KeyspaceService,
+): Route[] {
   return [
     {
       ...POST,
@@ -95,7 +98,10 @@ export function snapshotRoutes(snapshots: SnapshotService, keyspaces: KeyspaceSe
   ];
 }
 
-async function readPage(snapshots: SnapshotService, request: RouteRequest): Promise<RouteResponse> {
+async function readPage(
+  snapshots: ClusterSnapshotService,
+  request: RouteRequest,
+): Promise<RouteResponse> {
   const { params, query, context } = request;
   const id = idOf(request);
   const shardId = parseInteger(params['shard'] ?? '', 'The shard id');
@@ -114,7 +120,7 @@ function objectOf(body: Uint8Array): JsonObject {
   return body.length === 0 ? {} : parseJsonObject(body);
 }
 
-function readRequest(json: JsonObject): SnapshotRequest {
+function readRequest(json: JsonObject): ClusterSnapshotRequest {
   allowFields(json, ['perShard', 'pauseMaxMs']);
   const pauseMaxMs = 'pauseMaxMs' in json ? idField(json, 'pauseMaxMs') : PAUSE_MS_DEFAULT;
   if (pauseMaxMs <= PAUSE_MS_MAX) return { isPerShard: flagField(json, 'perShard'), pauseMaxMs };

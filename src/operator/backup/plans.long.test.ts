@@ -11,16 +11,16 @@ import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { ContainerState, Job, KubeObject, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { applied, clusterOf, MINUTE, NOW, worldOf } from '../testing/test-world.ts';
+import { eventsOf } from './backup-events.ts';
 import { backupGaugesOf } from './backup-gauges.ts';
+import type { BackupWorld } from './backup-world.ts';
 import { labelsOf } from './names.ts';
 import { planBackup } from './plan-backup.ts';
 import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
 import type { BackupStatus, MatrixKVBackup, MatrixKVRestore, RestoreStatus } from './resources.ts';
-import { eventsOf } from './transfer-events.ts';
-import type { TransferWorld } from './transfer-world.ts';
 
-type World = TransferWorld<MatrixKVBackup>;
+type World = BackupWorld<MatrixKVBackup>;
 
 /** Times are in minutes after NOW, which is noon. */
 const at = (minutes: number): string => formatTime(NOW + minutes * MINUTE);

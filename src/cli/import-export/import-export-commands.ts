@@ -11,7 +11,7 @@ import type { ImportOptions } from './run-import.ts';
 
 const FORMATS: readonly ImportFormat[] = ['jsonl', 'scan', 'etcd', 'consul'];
 
-export function addTransferCommands(program: Command, context: CommandContext): void {
+export function addImportExportCommands(program: Command, context: CommandContext): void {
   program
     .command('export')
     .description('write keys and values as JSON Lines')

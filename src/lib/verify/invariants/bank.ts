@@ -1,7 +1,15 @@
-// The transfers workload: clients move money between accounts in different shards, with optimistic
-// transactions. Some steps audit all accounts instead.
+// The `transfers` workload, a bank test: clients move money between accounts in different shards,
+// with optimistic transactions. Some steps audit all accounts instead.
 
 import { between, chance, type Random } from '../../kernel/random.ts';
+import {
+  type Audit,
+  accountValue,
+  balanceOf,
+  checkBank,
+  type RecordedBatch,
+  type RecordedGet,
+} from './bank-check.ts';
 import type { Entry, Stored } from './checked-store.ts';
 import {
   type Caller,
@@ -12,21 +20,13 @@ import {
   spreadKeys,
   verdictOf,
 } from './round.ts';
-import {
-  type Audit,
-  accountValue,
-  balanceOf,
-  checkTransfers,
-  type RecordedBatch,
-  type RecordedGet,
-} from './transfers-check.ts';
 
 const ACCOUNTS = 6;
 const FIRST_BALANCE = 1_000;
 const AMOUNT_MAX = 100;
 const AUDIT_PERCENT = 15;
 
-export class TransferRound implements Round {
+export class BankRound implements Round {
   readonly keys: readonly string[];
   readonly #caller: Caller;
   readonly #operations: (RecordedGet | RecordedBatch)[] = [];
@@ -80,7 +80,7 @@ export class TransferRound implements Round {
     const total = ACCOUNTS * FIRST_BALANCE;
     const history = { total, operations: this.#operations, audits: this.#audits, final };
     const verdict = verdictOf(
-      checkTransfers(history),
+      checkBank(history),
       final === undefined ? caller.obstacle : undefined,
     );
     return { verdict, acknowledged: this.#acknowledged, history };

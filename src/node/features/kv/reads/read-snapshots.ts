@@ -1,4 +1,4 @@
-// Opens and reads snapshots on the node that a client has called. Opening one is a consistent read
+// Serves read snapshots on the node that a client has called. Opening one is a consistent read
 // whose leaders pin their ranges instead of returning them. This node keeps nothing.
 
 import { describeKeyRange } from '../../../../lib/api/kv/batches.ts';
@@ -31,12 +31,12 @@ import { ReadSize } from './read-size.ts';
 import {
   formatSnapshot,
   parseSnapshot,
+  type ReadSnapshot,
+  type ReadSnapshotPart,
   SNAPSHOT_PARTS_MAX,
-  type Snapshot,
-  type SnapshotPart,
 } from './snapshot-token.ts';
 
-export interface SnapshotsOptions {
+export interface ReadSnapshotsOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly router: Router;
@@ -51,10 +51,10 @@ type OpenContext = CallContext & { readonly credential?: Credential };
 const ID_BYTES = 16;
 const CLOSE_MS = 1000;
 
-export class Snapshots {
-  readonly #options: SnapshotsOptions;
+export class ReadSnapshots {
+  readonly #options: ReadSnapshotsOptions;
 
-  constructor(options: SnapshotsOptions) {
+  constructor(options: ReadSnapshotsOptions) {
     this.#options = options;
   }
 
@@ -62,7 +62,7 @@ export class Snapshots {
     const { reads, random } = this.#options;
     const user = call.credential?.user;
     return reads.repeat({ call: { ...call, budget: undefined } }, async (attempt) => {
-      const parts: SnapshotPart[] = [];
+      const parts: ReadSnapshotPart[] = [];
       const snapshot = { id: toHex(generateBytes(random, ID_BYTES)), start, end, parts };
       const pin = async (range: KeyRange): Promise<void> => {
         const scan = { ...range, limit: 1, reverse: false, keysOnly: false };
@@ -129,7 +129,7 @@ export class Snapshots {
   }
 
   /** The pins of a store that does not respond expire by themselves. */
-  #close(snapshot: Snapshot): Promise<unknown> {
+  #close(snapshot: ReadSnapshot): Promise<unknown> {
     const { clock, callPins } = this.#options;
     const call = { snapshotId: snapshot.id, close: true, deadline: clock.now() + CLOSE_MS };
     return Promise.all(
@@ -153,13 +153,13 @@ export class Snapshots {
   }
 }
 
-function partOf(snapshot: Snapshot, key: Uint8Array): SnapshotPart {
+function partOf(snapshot: ReadSnapshot, key: Uint8Array): ReadSnapshotPart {
   const part = snapshot.parts.find((one) => rangeContains(one, key));
   if (part === undefined) throw outside(snapshot);
   return part;
 }
 
-function storesOf({ parts }: Snapshot): readonly StoreId[] {
+function storesOf({ parts }: ReadSnapshot): readonly StoreId[] {
   return [...new Set(parts.map(({ storeId }) => storeId))];
 }
 
@@ -169,6 +169,6 @@ function checkParts(parts: readonly KeyRange[]): void {
   throw new MatrixError('TOO_LARGE', text);
 }
 
-function outside(snapshot: Snapshot): MatrixError {
+function outside(snapshot: ReadSnapshot): MatrixError {
   return invalid(`The snapshot has only the keys ${describeKeyRange(snapshot)}`);
 }

@@ -14,7 +14,7 @@ import { type Locks, nameOf } from '../../kv/state/transactions/transaction.ts';
 import type { ShardReport, WantedState } from './participant.ts';
 import type { WritePause } from './write-pause.ts';
 
-export interface OpenSnapshotsOptions
+export interface ClusterSnapshotsOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'storeId' | 'failed'> {
   readonly pause: WritePause;
 }
@@ -32,7 +32,7 @@ export interface Pin extends PinnedState {
   committed: readonly BatchEntry[];
 }
 
-interface OpenSnapshot {
+interface OpenClusterSnapshot {
   readonly pins: Map<ShardId, Pin>;
   lease: Timer | undefined;
   renewedAt: number;
@@ -45,11 +45,11 @@ export const OPEN_SNAPSHOTS_MAX = 8;
 /** A running backup renews every 10 s. */
 const ABANDONED_MS = 15_000;
 
-export class OpenSnapshots {
-  readonly #options: OpenSnapshotsOptions;
-  readonly #open = new Map<string, OpenSnapshot>();
+export class ClusterSnapshots {
+  readonly #options: ClusterSnapshotsOptions;
+  readonly #open = new Map<string, OpenClusterSnapshot>();
 
-  constructor(options: OpenSnapshotsOptions) {
+  constructor(options: ClusterSnapshotsOptions) {
     this.#options = options;
   }
 
@@ -153,7 +153,7 @@ export class OpenSnapshots {
     return true;
   }
 
-  #require(id: string): OpenSnapshot {
+  #require(id: string): OpenClusterSnapshot {
     const open = this.#open.get(id);
     if (open !== undefined) return open;
     const text =

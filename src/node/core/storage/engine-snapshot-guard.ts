@@ -1,9 +1,9 @@
-// Defers the close or expiry of a snapshot until its running reads have finished.
+// Defers the close or expiry of an engine snapshot until its running reads have finished.
 
 import { assert } from '../../../lib/kernel/assert.ts';
 import { type KeyRange, rangeCovers } from '../../../lib/kernel/bytes.ts';
 import type { EngineSnapshot, ScanPage } from './engine.ts';
-import { SnapshotExpiredError } from './scan-at.ts';
+import { EngineSnapshotExpiredError } from './scan-at.ts';
 
 /** A snapshot preserves only the ranges that it was opened for. */
 export function assertCovered(ranges: readonly KeyRange[], scan: KeyRange): void {
@@ -11,7 +11,7 @@ export function assertCovered(ranges: readonly KeyRange[], scan: KeyRange): void
   assert(isCovered, 'A snapshot was read outside its ranges');
 }
 
-export class SnapshotGuard<Inner extends EngineSnapshot> implements EngineSnapshot {
+export class EngineSnapshotGuard<Inner extends EngineSnapshot> implements EngineSnapshot {
   readonly #inner: Inner;
   readonly #onClosed: (() => void) | undefined;
   readonly #reading = new Set<Promise<ScanPage>>();
@@ -28,7 +28,7 @@ export class SnapshotGuard<Inner extends EngineSnapshot> implements EngineSnapsh
   }
 
   async read(scan: (inner: Inner) => Promise<ScanPage>): Promise<ScanPage> {
-    if (this.#isExpired) throw new SnapshotExpiredError();
+    if (this.#isExpired) throw new EngineSnapshotExpiredError();
     assert(this.#closing === undefined, 'A snapshot was read after it was closed');
     const reading = scan(this.#inner);
     this.#reading.add(reading);

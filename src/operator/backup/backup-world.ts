@@ -1,5 +1,4 @@
-// What one reconcile knows about a MatrixKVBackup or MatrixKVRestore, and what it plans. A transfer
-// is either of the two.
+// What one reconcile knows about a MatrixKVBackup or MatrixKVRestore, and what it plans.
 
 import { REPLACEMENT_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
@@ -12,7 +11,7 @@ import { type Finding, no } from '../status/finding.ts';
 import { isWorkloadOf, tenantNameOf } from './names.ts';
 import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
 
-export interface TransferWorld<R extends Resource = Resource> {
+export interface BackupWorld<R extends Resource = Resource> {
   readonly resource: R;
   readonly cluster: MatrixKVCluster | undefined;
   /** The object that has the name of the CronJob, Deployment or Job. It may be foreign. */
@@ -36,7 +35,7 @@ export interface TransferWorld<R extends Resource = Resource> {
   readonly now: number;
 }
 
-export interface TransferPlan<R extends Resource = Resource> {
+export interface BackupPlan<R extends Resource = Resource> {
   readonly write?: KubeObject | undefined;
   readonly patches?: readonly MetadataPatch[];
   readonly deleteJobs?: readonly Job[];
@@ -53,7 +52,7 @@ export interface MetadataPatch {
 /** No watch reports that a pod is overdue, or that a foreign object or an obstacle has gone. */
 export const REQUEUE_BUSY_MS = 15_000;
 
-export function ownWorkloadOf({ workload, resource }: TransferWorld): KubeObject | undefined {
+export function ownWorkloadOf({ workload, resource }: BackupWorld): KubeObject | undefined {
   return workload && isWorkloadOf(workload, resource) ? workload : undefined;
 }
 
@@ -69,7 +68,7 @@ export function adopt(jobs: readonly Job[], owner: KubeObject): readonly Metadat
 }
 
 /** Why the operator cannot write the workload. */
-export function blockerOf(world: TransferWorld): Finding | undefined {
+export function blockerOf(world: BackupWorld): Finding | undefined {
   const { resource, cluster, workload, obstacle } = world;
   if (obstacle !== '') return no('Retrying', obstacle);
   if (workload !== undefined && ownWorkloadOf(world) === undefined) {
@@ -92,7 +91,7 @@ function describeVersion(resource: Resource, cluster: MatrixKVCluster): Finding 
   return no('ClusterVersionTooLow', message);
 }
 
-function describeTenant({ resource, tenant }: TransferWorld): Finding | undefined {
+function describeTenant({ resource, tenant }: BackupWorld): Finding | undefined {
   const [name, cluster] = [tenantNameOf(resource), clusterNameOf(resource)];
   const isFound = tenant && !isCrossNamespace(tenant) && clusterKeyOf(tenant).name === cluster;
   if (name === undefined || isFound) return undefined;

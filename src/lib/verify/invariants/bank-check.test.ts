@@ -1,13 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type Audit, checkBank, type RecordedBatch, type RecordedGet } from './bank-check.ts';
 import type { Entry } from './checked-store.ts';
 import type { Effect } from './round.ts';
-import {
-  type Audit,
-  checkTransfers,
-  type RecordedBatch,
-  type RecordedGet,
-} from './transfers-check.ts';
 
 const TIMES = { startMs: 0, endMs: 1 };
 
@@ -47,7 +42,7 @@ function check(
 ): string {
   const start = [transfer(0, ['10 #1', '10 #1'], 'applied'), ...reads(FIRST)];
   const all = [...start, ...operations, ...reads(final ?? {})];
-  return checkTransfers({ total: 20, operations: all, audits, final }) ?? 'passed';
+  return checkBank({ total: 20, operations: all, audits, final }) ?? 'passed';
 }
 
 test('a transfer with an unknown outcome may take effect or not', () => {

@@ -13,7 +13,7 @@ export type RecordedBatch = {
 } & Ended<BatchResult>;
 
 /** test/chaos/porcupine reads this as JSON. */
-export interface TransferHistory {
+export interface BankHistory {
   readonly total: number;
   /** The keys are absent before the first operation. */
   readonly operations: readonly (RecordedGet | RecordedBatch)[];
@@ -34,7 +34,7 @@ export function balanceOf(value: string): number {
 }
 
 /** Returns the first violation, or undefined if there is none. */
-export function checkTransfers(history: TransferHistory): string | undefined {
+export function checkBank(history: BankHistory): string | undefined {
   const { total, operations, audits, final } = history;
   for (const audit of final === undefined ? audits : [...audits, final]) {
     const sum = Object.values(audit).reduce((all, { text }) => all + balanceOf(text), 0);

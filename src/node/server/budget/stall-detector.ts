@@ -1,7 +1,7 @@
 // One direction of a connection: whether bytes are waiting for the client, and whether they move.
 // Progress is sampled, so that no request has to read the clock.
 
-export class Transfer {
+export class StallDetector {
   /** Bytes that the client has yet to read, or requests that it has yet to complete. */
   pending = 0;
   #hasMoved = true;

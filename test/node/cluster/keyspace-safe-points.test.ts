@@ -82,7 +82,7 @@ test('a large transaction of short lists is kept until its last list is read', a
 });
 
 for (const page of ['first', 'last'])
-  test(`a repeated ${page} page changes no hold`, async (t) => {
+  test(`a repeated ${page} page changes no safe point`, async (t) => {
     await fill(KEYS.slice(0, 3));
     const slow = stream(rangeStream);
     const { read } = KeyspaceRouter.prototype;
@@ -104,7 +104,7 @@ for (const page of ['first', 'last'])
     await assertTrimmed();
   });
 
-test('a reader loses its hold before that costs writers their quota', async () => {
+test('a reader loses its safe point before that costs writers their quota', async () => {
   const target = { keyspace: 'small' };
   await create('small', { quotaBytes: 4e6 });
   for (const key of KEYS.slice(0, 3)) await put(key, new Uint8Array(1e6), target);
@@ -116,7 +116,7 @@ test('a reader loses its hold before that costs writers their quota', async () =
   await assert.rejects(readPage('small', { revision, lastKey: utf8('b') }), /compacted/);
 });
 
-test('a reader keeps its hold if live keys are what nearly fills the quota', async () => {
+test('a reader keeps its safe point if live keys are what nearly fills the quota', async () => {
   const target = { keyspace: 'tight' };
   await create('tight', { quotaBytes: 3.2e6 });
   for (const key of KEYS.slice(0, 3)) await put(key, new Uint8Array(1e6), target);
@@ -128,7 +128,7 @@ test('a reader keeps its hold if live keys are what nearly fills the quota', asy
   assert.equal((await readPage('tight', { revision, lastKey: utf8('b') })).revision, revision);
 });
 
-test('a reader without an id gets a hold, which no other such reader ends', async () => {
+test('a reader without an id gets a safe point, which no other such reader ends', async () => {
   await fill(KEYS.slice(0, 3));
   const { revision } = await readPage('k');
   const rest = { revision, lastKey: utf8('b') };
@@ -137,7 +137,7 @@ test('a reader without an id gets a hold, which no other such reader ends', asyn
   assert.equal((await readPage('k', rest)).keys.length, 1);
 });
 
-test('a reader loses its hold when the disks are full', async () => {
+test('a reader loses its safe point when the disks are full', async () => {
   await fill(KEYS.slice(0, 3));
   const rest = { revision: (await readPage('k')).revision, lastKey: utf8('b') };
   await compactAll();

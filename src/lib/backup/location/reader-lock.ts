@@ -15,7 +15,7 @@ import { type BackupChoice, listBackupNames, openBackup } from './manifests.ts';
 /** A storage that rejects writes in a way that looks transient must not delay a restore. */
 const WRITE_MS_MAX = 10_000;
 
-export interface HoldOptions extends BackupChoice {
+export interface ReaderLockOptions extends BackupChoice {
   /** Chooses the backup if there is no `name`. By default the newest. */
   readonly defaultName?: (() => Promise<string>) | undefined;
   /** Set by a complete restore, whose attempts share one lock. */
@@ -27,15 +27,15 @@ export interface HoldOptions extends BackupChoice {
   };
 }
 
-interface Hold {
+interface PlacedLock {
   end(outcome: { readonly isFailed: boolean }): Promise<void>;
 }
 
-export async function withHeldBackup<Result>(
-  options: HoldOptions,
+export async function withLockedBackup<Result>(
+  options: ReaderLockOptions,
   work: (manifest: Manifest) => Promise<Result>,
 ): Promise<Result> {
-  const { manifest, hold } = await openHeld(options);
+  const { manifest, lock } = await openLocked(options);
   let isFailed = false;
   try {
     return await work(manifest);
@@ -44,25 +44,25 @@ export async function withHeldBackup<Result>(
     if (isMissing(error)) await checkNotDeleted(options, manifest.summary.name);
     throw error;
   } finally {
-    await hold?.end({ isFailed });
+    await lock?.end({ isFailed });
   }
 }
 
 /** Chooses again if a prune deletes the default backup before it is locked. */
-async function openHeld(
-  options: HoldOptions,
-): Promise<{ readonly manifest: Manifest; readonly hold: Hold | undefined }> {
+async function openLocked(
+  options: ReaderLockOptions,
+): Promise<{ readonly manifest: Manifest; readonly lock: PlacedLock | undefined }> {
   const choose = async (): Promise<string | undefined> =>
     options.name ?? (await options.defaultName?.()) ?? (await listBackupNames(options)).at(-1);
   let name = await choose();
   for (;;) {
     // A mistyped location must not be created by the lock.
     const listed = (await listBackupNames(options)).find((one) => one === name);
-    const hold = listed === undefined ? undefined : await placeHold(options, listed);
+    const lock = listed === undefined ? undefined : await placeLock(options, listed);
     try {
-      return { manifest: await openBackup({ ...options, name }), hold };
+      return { manifest: await openBackup({ ...options, name }), lock };
     } catch (error) {
-      await hold?.end({ isFailed: true });
+      await lock?.end({ isFailed: true });
       const next = isMissing(error) ? await choose() : name;
       if (next === name) throw error;
       name = next;
@@ -71,7 +71,10 @@ async function openHeld(
 }
 
 /** Undefined if the location cannot be written, which a reader does not need. */
-async function placeHold(options: HoldOptions, backup: string): Promise<Hold | undefined> {
+async function placeLock(
+  options: ReaderLockOptions,
+  backup: string,
+): Promise<PlacedLock | undefined> {
   const { clock, attempt } = options;
   const timeout = new AbortController();
   const withinTimeout = (work: Promise<void>): Promise<void> => {
@@ -99,7 +102,7 @@ async function placeHold(options: HoldOptions, backup: string): Promise<Hold | u
 }
 
 /** Otherwise the backup would be reported as corrupt. */
-async function checkNotDeleted(options: HoldOptions, name: string): Promise<void> {
+async function checkNotDeleted(options: ReaderLockOptions, name: string): Promise<void> {
   if ((await listBackupNames(options)).includes(name)) return;
   const advice =
     options.attempt?.hasBegun(name) === true

@@ -10,22 +10,22 @@ import { UNAVAILABLE_WATCHES } from '../metrics.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
+import { type BackupControllerOptions, reconcileResource } from './backup-controller.ts';
 import { backupGaugesOf } from './backup-gauges.ts';
-import { ALL_TRANSFERS, RESOURCE_KINDS } from './names.ts';
-import { reconcileTransfer, type TransferControllerOptions } from './transfer-controller.ts';
+import { ALL_WORKLOADS, RESOURCE_KINDS } from './names.ts';
 
-export interface TransferOperatorOptions
-  extends Omit<TransferControllerOptions, 'kube'>,
+export interface BackupOperatorOptions
+  extends Omit<BackupControllerOptions, 'kube'>,
     OptionalWatchesOptions {
   readonly gauges: Pick<StatusGauges, 'replace'>;
 }
 
-export class TransferOperator {
-  readonly #options: TransferOperatorOptions;
+export class BackupOperator {
+  readonly #options: BackupOperatorOptions;
   readonly #queue: WorkQueue;
   readonly #watches: OptionalWatches;
 
-  constructor(options: TransferOperatorOptions) {
+  constructor(options: BackupOperatorOptions) {
     this.#options = options;
     this.#queue = new WorkQueue({
       ...options,
@@ -46,7 +46,7 @@ export class TransferOperator {
       this.#watches.watch({ kind }, (resource) => this.#add(kind, keyOf(resource)));
     }
     for (const kind of [KINDS.cronJob, KINDS.job, KINDS.pod]) {
-      this.#watches.watch({ kind, labelSelector: ALL_TRANSFERS }, ({ metadata }) => {
+      this.#watches.watch({ kind, labelSelector: ALL_WORKLOADS }, ({ metadata }) => {
         const { [LABELS.instance]: name, [LABELS.component]: component } = metadata.labels ?? {};
         const owner = RESOURCE_KINDS.get(component ?? '');
         if (owner && name) this.#add(owner, { namespace: metadata.namespace, name });
@@ -74,7 +74,7 @@ export class TransferOperator {
     const [kindName, keyText = ''] = item.split(' ');
     const found = [...RESOURCE_KINDS.values()].find(({ kind }) => kind === kindName);
     const [kind, key] = [must(found, `Unknown kind in ${item}`), parseKey(keyText)];
-    const plan = await reconcileTransfer({ kind, key }, { ...this.#options, kube: api });
+    const plan = await reconcileResource({ kind, key }, { ...this.#options, kube: api });
     if (kind === KINDS.backup) gauges.replace(item, plan ? backupGaugesOf(key, plan.status) : []);
     if (plan?.requeueAfterMs !== undefined) this.#queue.addAfter(item, plan.requeueAfterMs);
   }

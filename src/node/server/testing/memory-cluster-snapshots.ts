@@ -1,15 +1,15 @@
-// A `SnapshotService` for tests of the servers: a cluster with one shard and one key.
+// A `ClusterSnapshotService` for tests of the servers: a cluster with one shard and one key.
 
 import { EMPTY_POLICY } from '../../../lib/auth/policy.ts';
 import { encodeEntries } from '../../../lib/backup/api/entries.ts';
 import type {
   ClusterSnapshot,
-  SnapshotPage,
-  SnapshotService,
+  ClusterSnapshotPage,
+  ClusterSnapshotService,
 } from '../../../lib/backup/api/snapshot-service.ts';
 import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
 
-export class MemorySnapshots implements SnapshotService {
+export class MemoryClusterSnapshots implements ClusterSnapshotService {
   async create(): Promise<ClusterSnapshot> {
     const shard = { shardId: 1, start: EMPTY, end: EMPTY, lastVersion: 1, sizeBytes: 8 };
     return {
@@ -23,7 +23,7 @@ export class MemorySnapshots implements SnapshotService {
     };
   }
 
-  async read(): Promise<SnapshotPage> {
+  async read(): Promise<ClusterSnapshotPage> {
     return { entries: encodeEntries([{ key: utf8('key'), value: utf8('value') }]), hasMore: false };
   }
 

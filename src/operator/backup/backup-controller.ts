@@ -19,6 +19,8 @@ import type { ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
 import { kindOf } from '../kube/resource-paths.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
+import { eventsOf } from './backup-events.ts';
+import type { BackupPlan, BackupWorld } from './backup-world.ts';
 import { usesTls } from './mkv-pod.ts';
 import {
   clientSecretName,
@@ -34,10 +36,8 @@ import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
 import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
 import { receiptName } from './restore-receipt.ts';
-import { eventsOf } from './transfer-events.ts';
-import type { TransferPlan, TransferWorld } from './transfer-world.ts';
 
-export interface TransferControllerOptions {
+export interface BackupControllerOptions {
   readonly clock: Clock;
   readonly kube: KubeClient;
   readonly events: Pick<EventRecorder, 'record'>;
@@ -46,7 +46,7 @@ export interface TransferControllerOptions {
 }
 
 type Observed = Pick<
-  TransferWorld,
+  BackupWorld,
   | 'cluster'
   | 'workload'
   | 'jobs'
@@ -58,16 +58,16 @@ type Observed = Pick<
 >;
 
 /** Returns undefined if the resource was deleted. Garbage collection then removes its objects. */
-export async function reconcileTransfer(
+export async function reconcileResource(
   { kind, key }: { readonly kind: Kind; readonly key: ObjectKey },
-  options: TransferControllerOptions,
-): Promise<TransferPlan | undefined> {
+  options: BackupControllerOptions,
+): Promise<BackupPlan | undefined> {
   const { kube, clock, imageRepository, platformAssignsUserIds } = options;
   const resource: Resource | undefined = await kube.get(kind, key);
   if (resource === undefined || resource.metadata.deletionTimestamp !== undefined) return undefined;
   const planAnyBackup = isContinuous(resource) ? planContinuous : planBackup;
   const plan = kind === KINDS.backup ? planAnyBackup : planRestore;
-  let world: TransferWorld = {
+  let world: BackupWorld = {
     resource,
     cluster: undefined,
     workload: undefined,
@@ -79,7 +79,7 @@ export async function reconcileTransfer(
     platformAssignsUserIds,
     now: clock.wallNow(),
   };
-  let planned: TransferPlan;
+  let planned: BackupPlan;
   try {
     world = { ...world, ...(await observe(resource, options)) };
     planned = plan(world);
@@ -104,7 +104,7 @@ export async function reconcileTransfer(
 
 async function observe(
   resource: Resource,
-  { kube, imageRepository }: TransferControllerOptions,
+  { kube, imageRepository }: BackupControllerOptions,
 ): Promise<Observed> {
   const { namespace } = resource.metadata;
   const labels = Object.entries(labelsOf(resource)).map((pair) => pair.join('='));
@@ -153,7 +153,7 @@ async function hashCertificates(
 
 async function writeStatus(
   resource: Resource,
-  { status, kube, events }: TransferControllerOptions & Pick<TransferPlan, 'status'>,
+  { status, kube, events }: BackupControllerOptions & Pick<BackupPlan, 'status'>,
 ): Promise<void> {
   if (hashOf(status) === hashOf(resource.status)) return;
   const { apiVersion, kind } = resource;
