@@ -5,6 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { globSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { CORE, DEFAULT } from '../../test/e2e/scenarios.ts';
+import { ADDITIONS } from '../../test/sim/faults/reduction.ts';
 import type { Step } from './step.ts';
 
 /** Returns `missing` unless the shell script succeeds. */
@@ -38,8 +39,7 @@ const GATE: readonly Step[] = [
 const NODE_TEST = 'node --test --test-reporter=spec';
 /** From the time, so that no two runs share a seed. */
 const FRESH = '--from "$(date +%s)000" --jobs 2';
-const WORKLOADS =
-  'wipes auth backups restores transactions merges load watches keyspaces counters reads';
+const WORKLOADS = ADDITIONS.join(' ');
 const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8', '272e17ff'];
 /** Each group gets a new cluster. An interruption loses the work of one group. */
 const SCENARIOS_PER_STEP = 5;

@@ -1,8 +1,8 @@
 // Provides the Kubernetes cluster of a run: the one that KUBECONFIG names, or a new local one.
 // Everything that is started is registered with `undo`, which cleans up however the run ends.
 
-import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
+import { readVersion } from '../../src/lib/telemetry/version.ts';
 import type { Image } from './chart.ts';
 import { run, succeeds } from './command.ts';
 import { findDocker } from './docker.ts';
@@ -18,7 +18,6 @@ import type { EndToEndOptions } from './options.ts';
 import { buildReleaseImages } from './previous-release.ts';
 import { say, step } from './progress.ts';
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const BUILD = fileURLToPath(new URL('../../scripts/build-image.ts', import.meta.url));
 /** From `.ci/install`. Unlike Debian's build, it has Kubernetes service discovery. */
 const PROMETHEUS = '/var/tmp/matrixkv-prometheus/bin';
@@ -66,7 +65,7 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   // The cluster runs in Docker, so keeping the cluster also keeps the daemon.
   const started = docker.move();
   if (!isKept) undo.use(started);
-  const image = options.image ?? `${LOCAL_IMAGE}:${await ownVersion()}`;
+  const image = options.image ?? `${LOCAL_IMAGE}:${await readVersion()}`;
   const releases = await buildReleaseImages(options.scenarios, signal);
   // A new cluster mostly waits for its components, so the image is built meanwhile.
   const build =
@@ -91,11 +90,6 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   await build;
   await loadImages(cluster, [image, ...releases]);
   return { image: imageOf(image), ownsMachines: true };
-}
-
-async function ownVersion(): Promise<string> {
-  const text = await readFile(`${ROOT}/package.json`, 'utf8');
-  return (JSON.parse(text) as { readonly version: string }).version;
 }
 
 function imageOf(name: string): Image {
