@@ -208,3 +208,11 @@ export function readList<Item>(
   while (items.length < count) items.push(readItem(reader));
   return items;
 }
+
+/** Reads a byte that holds a position in `names`. */
+export function readOneOf<Name extends string>(reader: ByteReader, names: readonly Name[]): Name {
+  const code = reader.u8();
+  const name = names[code];
+  if (name !== undefined) return name;
+  throw new DecodeError(`Code ${code} stands for none of ${names.join(', ')}`);
+}

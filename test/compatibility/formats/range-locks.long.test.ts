@@ -13,10 +13,8 @@ import { commandsOf } from '../../../src/node/core/shard/entry-batch.ts';
 import { readLog } from '../../../src/node/core/shard/log-store.ts';
 import { metasRange, shardIdOfMetaKey } from '../../../src/node/core/storage/keys.ts';
 import { openStorage } from '../../../src/node/core/storage/open-storage.ts';
-import {
-  decodeTransactionCommand,
-  isTransactionCommand,
-} from '../../../src/node/features/kv/state/transactions/transaction-commands.ts';
+import { KIND, kindOf } from '../../../src/node/features/kv/state/commands.ts';
+import { decodeTransactionCommand } from '../../../src/node/features/kv/state/transactions/transaction-commands.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 import { LOCKED_PREFIXES } from './content.ts';
 
@@ -40,7 +38,7 @@ test('the logs of format 15 have a command that locks several ranges', async (t)
   );
   const starts = logs
     .flatMap(({ entries }) => entries.flatMap(commandsOf))
-    .filter(isTransactionCommand)
+    .filter((command) => kindOf(command) === KIND.transaction)
     .map(decodeTransactionCommand)
     .flatMap((command) => (command.type === 'lock-ranges' ? [command.ranges] : []))
     .map((ranges) => ranges.map(({ start }) => view(start).toString()).join());

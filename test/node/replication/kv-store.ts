@@ -28,6 +28,7 @@ export function kvStore(options: KvStoreOptions): { store: Store; kv: KvLeader }
     awaitsRestore: false,
     clusterVersion: () => FIRST_CLUSTER_VERSION,
     isBackingUp: () => false,
+    isCrowded: () => false,
   });
   store.addService(kv);
   return { store, kv };

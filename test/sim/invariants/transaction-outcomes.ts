@@ -17,6 +17,7 @@ import {
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
 import { commandsOf } from '../../../src/node/core/shard/entry-batch.ts';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
+import { KIND, kindOf } from '../../../src/node/features/kv/state/commands.ts';
 import { readTimestamped } from '../../../src/node/features/kv/state/expiry/timestamped-command.ts';
 import {
   NOT_COMMITTED,
@@ -24,7 +25,6 @@ import {
 } from '../../../src/node/features/kv/state/transactions/transaction.ts';
 import {
   decodeTransactionCommand,
-  isTransactionCommand,
   rangesOf,
   type TransactionCommand,
 } from '../../../src/node/features/kv/state/transactions/transaction-commands.ts';
@@ -50,7 +50,7 @@ export class TransactionOutcomes {
       if (shardId === PROPHET_SHARD) continue;
       for (const bytes of commandsOf({ data: dataOf({ record }) })) {
         const command = readTimestamped(bytes)?.command ?? bytes;
-        if (!isTransactionCommand(command)) continue;
+        if (kindOf(command) !== KIND.transaction) continue;
         const decoded = decodeTransactionCommand(command);
         const wrong = this.#follow(decoded, rangeAt(decoded, before.get(shardId)?.meta?.meta));
         if (wrong !== undefined) violated(`${wrong} (shard ${shardId} on ${machine.name})`);

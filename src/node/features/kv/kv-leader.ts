@@ -45,7 +45,7 @@ export interface KvLeaderOptions {
   /** True while the store takes part in a cluster snapshot. */
   readonly isBackingUp: () => boolean;
   /** True unless the disk is `roomy`. */
-  readonly isCrowded?: (() => boolean) | undefined;
+  readonly isCrowded: () => boolean;
   /** Reaches other shards. Absent in tests of a store without routing. */
   readonly routing?: Pick<KvRouter, 'resolver' | 'leases' | 'priority'> & Pick<Router, 'known'>;
 }

@@ -13,7 +13,7 @@ import {
 } from '../../core/store/shard-access.ts';
 import { withTimestamp } from './state/expiry/timestamped-command.ts';
 import type { KvMachine } from './state/kv-machine.ts';
-import { isRestoring, type ShardPhase } from './state/restore/restore-state.ts';
+import { belongsTo, isRestoring, type ShardPhase } from './state/restore/restore-state.ts';
 
 export type KvReplica = Replica<KvMachine>;
 
@@ -51,7 +51,7 @@ export class KvShards extends ShardAccess<KvMachine> {
     const state = replica.machine.phase;
     if (backupId === undefined) {
       if (this.isClosed(replica)) throw closedError(state.phase);
-    } else if (!('backupId' in state) || state.backupId !== backupId) {
+    } else if (!belongsTo(state, backupId)) {
       const text = `Shard ${replica.shardId} is not part of a restore of backup ${backupId}`;
       throw new MatrixError('PRECONDITION_FAILED', text);
     }

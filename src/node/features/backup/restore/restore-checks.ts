@@ -5,7 +5,7 @@ import { type Entry, readEntry } from '../../../../lib/backup/api/entries.ts';
 import { LOAD_BYTES_MAX, SPLIT_KEYS_MAX } from '../../../../lib/backup/api/restore-service.ts';
 import { ByteReader, DecodeError } from '../../../../lib/kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../../lib/kernel/bytes.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { checkKey } from '../../../server/limits.ts';
 import { decodeLoad } from '../../kv/state/restore/loaded-entries.ts';
 
@@ -49,19 +49,18 @@ function readLoad(bytes: Uint8Array): readonly Entry[] {
   try {
     if (bytes.length <= LOAD_BYTES_MAX || isSingleEntry(bytes)) return decodeLoad(bytes);
   } catch (error) {
-    if (error instanceof DecodeError) throw invalid(`Entries are malformed: ${error.message}`);
-    throw error;
+    rethrowAsInvalid(error);
   }
   const text = `Entries have ${bytes.length} bytes, at most ${LOAD_BYTES_MAX} are allowed`;
   throw new MatrixError('TOO_LARGE', text);
+}
+
+export function rethrowAsInvalid(error: unknown): never {
+  throw error instanceof DecodeError ? invalid(`Entries are malformed: ${error.message}`) : error;
 }
 
 function isSingleEntry(bytes: Uint8Array): boolean {
   const reader = new ByteReader(bytes);
   readEntry(reader);
   return reader.remaining() === 0;
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }

@@ -22,7 +22,7 @@ import type { Router } from '../../../core/routing/router.ts';
 import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import { RangeRequests } from '../../kv/keys/range-requests.ts';
 import { entriesBefore, firstKeyOf } from '../../kv/state/restore/loaded-entries.ts';
-import { isRestoring, type ShardPhase } from '../../kv/state/restore/restore-state.ts';
+import { belongsTo, isRestoring, type ShardPhase } from '../../kv/state/restore/restore-state.ts';
 import { checkBackupId, checkLoad, checkSplitKeys, checkVersionFloor } from './restore-checks.ts';
 import { RESTORE } from './restore-operation.ts';
 import type { RestoreCall, RestoreOutcome } from './restore-requests.ts';
@@ -102,10 +102,9 @@ export class RestoreCoordinator implements RestoreService {
       await awaitRestoreVersion(this.#options, options.deadline, { hasTtls: true });
       this.#supportsTtls = true;
     }
-    const find = (key: Uint8Array) => this.#options.router.find(key, options.deadline);
     for (let rest = entries; rest.length > 0; ) {
       const key = firstKeyOf(rest);
-      const route = await find(key);
+      const route = await this.#options.router.find(key, options.deadline);
       const part = entriesBefore(rest, route.end);
       const call: RestoreCall = { action: 'load', backupId, entries: part };
       const { state, end } = await this.#send(key, { call, options });
@@ -229,10 +228,6 @@ function isWritten({ phase }: ShardPhase): boolean {
 
 function isFinished({ phase }: ShardPhase): boolean {
   return phase === 'finished';
-}
-
-function belongsTo(state: ShardPhase, backupId: string): boolean {
-  return 'backupId' in state && state.backupId === backupId;
 }
 
 function requirePart(state: ShardPhase, backupId: string): void {

@@ -1,10 +1,10 @@
 // The shard operation that runs one step of a restore.
 
-import { DecodeError } from '../../../../lib/kernel/byte-codec.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type * as wire from '../../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { ShardOperation } from '../../../core/routing/shard-operation.ts';
 import type { ShardAddress } from '../../../core/store/shard-access.ts';
+import { rethrowAsInvalid } from './restore-checks.ts';
 import type {
   RestoreCall,
   RestoreOutcome,
@@ -24,11 +24,6 @@ export const RESTORE: ShardOperation<'restore', RestoreRequests, Restore, Restor
   encodeResult: ({ state, ...shard }) => ({ case: 'restore', value: { ...state, ...shard } }),
   decodeResult: (result) => (result.case === 'restore' ? readOutcome(result.value) : undefined),
 };
-
-function rethrowAsInvalid(error: unknown): never {
-  if (!(error instanceof DecodeError)) throw error;
-  throw new MatrixError('INVALID_ARGUMENT', `Entries are malformed: ${error.message}`);
-}
 
 function readCall(request: wire.RestoreRequest): RestoreCall {
   const { action, backupId, versionFloor, entries, keys } = request;

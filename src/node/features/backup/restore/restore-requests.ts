@@ -5,7 +5,7 @@
 import { containsTtl } from '../../../../lib/backup/api/entries.ts';
 import { tryDecode } from '../../../../lib/kernel/byte-codec.ts';
 import { compareBytes, endsAfter, equalBytes } from '../../../../lib/kernel/bytes.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { nativeEnd } from '../../../../lib/kernel/native-range.ts';
 import { SPLIT_PARTS_MAX } from '../../../core/shard/split.ts';
 import { pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
@@ -110,10 +110,7 @@ export class RestoreRequests {
     const { type } = decodeResult(result);
     if (type === 'epoch-not-match') throw shardChanged(replica);
     if (type === 'restore-done') return;
-    throw new MatrixError(
-      'INVALID_ARGUMENT',
-      `Shard ${replica.shardId} rejected malformed entries`,
-    );
+    throw invalid(`Shard ${replica.shardId} rejected malformed entries`);
   }
 }
 

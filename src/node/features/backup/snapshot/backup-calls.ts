@@ -9,7 +9,6 @@ import type {
   BackupResponse,
   BackupResponseInit,
 } from '../../../../lib/wire/gen/matrixkv/v1/backup_pb.ts';
-import { fromErrorMessage } from '../../../../lib/wire/protobuf/error-codec.ts';
 import type { IncomingCall, Transport } from '../../../core/transport/transport.ts';
 import type { AddressBook } from '../../../prophet/client/address-book.ts';
 import { checkListSize } from './list-size.ts';
@@ -24,34 +23,24 @@ export interface RemoteStore {
 }
 
 type Call = NonNullable<BackupRequestInit['call']>;
+type Result = BackupResponse['result'];
+type ValueOf<Case> = Extract<Result, { case: Case }>['value'];
 
 export function remoteParticipant(store: RemoteStore): ClusterSnapshotParticipant {
-  const call = (snapshotId: string, what: Call): Promise<BackupResponse['result']> =>
+  const call = (snapshotId: string, what: Call): Promise<Result> =>
     callStore(store, { snapshotId, call: what });
-  const unexpected = (): never => {
+  const unwrap = <Case extends Result['case']>(result: Result, wanted: Case): ValueOf<Case> => {
+    if (result.case === wanted) return result.value as ValueOf<Case>;
     throw new MatrixError('INTERNAL', `Store ${store.storeId} responded to another backup call`);
   };
   return {
-    prepare: async (id) => {
-      const result = await call(id, { case: 'prepare', value: {} });
-      return result.case === 'reports' ? result.value : unexpected();
-    },
-    report: async (id, pauseMs) => {
-      const result = await call(id, { case: 'report', value: { pauseMs } });
-      return result.case === 'reports' ? result.value : unexpected();
-    },
-    pin: async (id, states) => {
-      const result = await call(id, { case: 'pin', value: { states } });
-      return result.case === 'pins' ? result.value : unexpected();
-    },
-    confirm: async (id, states) => {
-      const result = await call(id, { case: 'confirm', value: { states } });
-      return result.case === 'confirmation' ? result.value : unexpected();
-    },
-    read: async (id, position) => {
-      const result = await call(id, { case: 'read', value: position });
-      return result.case === 'page' ? result.value : unexpected();
-    },
+    prepare: async (id) => unwrap(await call(id, { case: 'prepare', value: {} }), 'reports'),
+    report: async (id, pauseMs) =>
+      unwrap(await call(id, { case: 'report', value: { pauseMs } }), 'reports'),
+    pin: async (id, states) => unwrap(await call(id, { case: 'pin', value: { states } }), 'pins'),
+    confirm: async (id, states) =>
+      unwrap(await call(id, { case: 'confirm', value: { states } }), 'confirmation'),
+    read: async (id, position) => unwrap(await call(id, { case: 'read', value: position }), 'page'),
     resume: async (id) => void (await call(id, { case: 'resume', value: {} })),
     renew: async (id, doneShardIds) =>
       void (await call(id, { case: 'renew', value: { doneShardIds } })),
@@ -100,12 +89,11 @@ export async function handleBackupCall(
 async function callStore(
   { transport, addressBook, storeId, deadline }: RemoteStore,
   value: BackupRequestInit,
-): Promise<BackupResponse['result']> {
+): Promise<Result> {
   const { response } = await transport.call(
     addressBook.requireAddress(storeId),
     { request: { case: 'backup', value } },
     { toStoreId: storeId, deadline },
   );
-  if (response.case === 'error') throw fromErrorMessage(response.value);
   return response.case === 'backup' ? response.value.result : { case: undefined };
 }

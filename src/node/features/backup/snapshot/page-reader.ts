@@ -13,7 +13,7 @@ import {
   rangeContains,
   toMapKey,
 } from '../../../../lib/kernel/bytes.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
 import { CorruptRecordError } from '../../../core/storage/checksum.ts';
@@ -152,5 +152,5 @@ function withWrites(stored: readonly Entry[], writes: readonly BatchEntry[]): re
 function checkStart({ shard }: Pin, start: Uint8Array): void {
   if (rangeContains(shard, start)) return;
   const text = `Key ${describeBytes(start)} is outside shard ${shard.shardId} of the snapshot`;
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(text);
 }

@@ -258,11 +258,8 @@ export class ShardExpirer {
   }
 
   #timestamp(): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      const waiter = { deadline: this.#deadline(), resolve, reject };
-      this.#replica.propose(withTime(this.#replica, EMPTY), waiter);
-      this.#options.enqueue(this.#replica);
-    });
+    const command = withTime(this.#replica, EMPTY);
+    return this.#options.shards.propose(this.#replica, command, this.#deadline());
   }
 
   /** The shard's time. Throws NOT_LEADER to end the work of a leadership that is over. */

@@ -8,7 +8,7 @@ import type {
   WriteResult,
 } from '../../../../lib/api/kv/kv-types.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
 import type { ShardRequest } from '../../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import {
   checkedScan,
@@ -106,7 +106,7 @@ export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, Bat
     for (const { key } of writes) checkedKey(key);
     const feature = featureOf(writes);
     if (feature !== undefined && feature !== 'check') {
-      throw new MatrixError('INVALID_ARGUMENT', 'A TTL, lease or update needs `transact`');
+      throw invalid('A TTL, lease or update needs `transact`');
     }
     return { type: 'batch', session: fromSession(message.session), writes };
   },

@@ -11,6 +11,8 @@ import type {
 import {
   compareBytes,
   concatBytes,
+  earlierEnd,
+  endsAfter,
   isEmptyRange,
   type KeyRange,
   keyAfter,
@@ -185,9 +187,7 @@ interface Part<Range, Result> {
   readonly rest: Range | undefined;
 }
 
-interface FirstPartOptions<Range, Result> {
-  /** Finds the shard that holds the key. */
-  readonly find: (key: Uint8Array) => Promise<KeyRange>;
+interface FirstPartOptions<Range, Result> extends Pick<PageSource, 'find'> {
   /** Reads this part of the range from the shard that holds the key. */
   readonly send: (key: Uint8Array, part: Range) => Promise<Result>;
 }
@@ -220,7 +220,7 @@ async function readFirstPart<
  */
 function clip<Range extends DirectedRange>(range: Range, shard: KeyRange): Range {
   const start = compareBytes(range.start, shard.start) < 0 ? shard.start : range.start;
-  return { ...range, start, end: isEarlierEnd(shard.end, range.end) ? shard.end : range.end };
+  return { ...range, start, end: earlierEnd(range.end, shard.end) };
 }
 
 function restOf<Range extends DirectedRange>(
@@ -234,7 +234,7 @@ function restOf<Range extends DirectedRange>(
     return isDone ? undefined : { ...wanted, end };
   }
   const start = next ?? clipped.end;
-  const isDone = start.length === 0 || !isEarlierEnd(start, wanted.end);
+  const isDone = start.length === 0 || !endsAfter(wanted.end, start);
   return isDone ? undefined : { ...wanted, start };
 }
 
@@ -246,10 +246,4 @@ export function lastKeyBefore(end: Uint8Array): Uint8Array {
   const head = end.subarray(0, -1);
   if (last === 0) return head;
   return concatBytes(head, Uint8Array.of(last - 1), fill(KEY_BYTES_CEILING - end.length));
-}
-
-/** An empty end key sorts after all others. */
-function isEarlierEnd(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length === 0) return false;
-  return b.length === 0 || compareBytes(a, b) < 0;
 }

@@ -12,6 +12,7 @@ import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import {
   compareBytes,
   EMPTY,
+  endsAfter,
   intersectRanges,
   type KeyRange,
   keyAfter,
@@ -317,7 +318,6 @@ function nextStart(page: {
     const isDone = compareBytes(read.start, scan.start) <= 0;
     return isDone ? undefined : read.start;
   }
-  const isDone =
-    read.end.length === 0 || (scan.end.length > 0 && compareBytes(read.end, scan.end) >= 0);
+  const isDone = read.end.length === 0 || !endsAfter(scan.end, read.end);
   return isDone ? undefined : read.end;
 }

@@ -167,7 +167,7 @@ export class ScanCache {
     const items = known.slice(lowerBound(known, gap.start), last).map(withOwnBytes);
     const bytes = SPAN_BYTES + gap.start.length + gap.end.length + bytesOf(items);
     // Copy the bounds, which may be views of a large message.
-    const range = { start: copyOf(gap.start), end: copyOf(gap.end) };
+    const range = { start: new Uint8Array(gap.start), end: new Uint8Array(gap.end) };
     this.#spans.replace(gap, [{ ...range, items, bytes, credit: CREDIT_WHEN_NEW }]);
     this.#bytes += bytes;
   }
@@ -190,7 +190,7 @@ export class ScanCache {
 /** Copies the key and value, which would otherwise pin a large shared buffer. */
 function itemOf(key: Uint8Array, record: Uint8Array): StoredItem {
   const stored = decodeValue(key, record);
-  return storedItem(copyOf(userKeyOf(key)), stored, copyOf(stored.value));
+  return storedItem(new Uint8Array(userKeyOf(key)), stored, new Uint8Array(stored.value));
 }
 
 /** A view would retain the rest of the page, or the buffer pool. */
@@ -198,10 +198,6 @@ function withOwnBytes(item: StoredItem): StoredItem {
   const key = unshared(item.key);
   const value = unshared(item.value);
   return key === item.key && value === item.value ? item : storedItem(key, item, value);
-}
-
-function copyOf(bytes: Uint8Array): Uint8Array {
-  return new Uint8Array(bytes);
 }
 
 function bytesOf(items: readonly StoredItem[]): number {

@@ -14,7 +14,7 @@ import {
   reusedStamp,
 } from '../../../../lib/api/kv/reused-stamps.ts';
 import { EMPTY, rangeContains, toMapKey } from '../../../../lib/kernel/bytes.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import type { Series } from '../../../../lib/kernel/observer.ts';
 import { promised } from '../../../../lib/kernel/promised.ts';
@@ -362,7 +362,7 @@ export class WriteRequests {
       case 'stale-duplicate': {
         const text =
           'The write duplicates a call whose response the client has already acknowledged';
-        return new MatrixError('INVALID_ARGUMENT', text);
+        return invalid(text);
       }
       // A session stores these, so they are the results of another kind of command.
       case 'written':
@@ -396,5 +396,5 @@ function keysApart(writes: readonly BatchEntry[], meta: ShardMeta): MatrixError 
   const text =
     `All keys of a batch must be in one shard: ${keyOf(true)} is in shard ${meta.id}, ` +
     `${keyOf(false)} is not; write them individually, or upgrade all nodes`;
-  return new MatrixError('INVALID_ARGUMENT', text);
+  return invalid(text);
 }

@@ -20,8 +20,7 @@ export interface LocalMergesOptions
   readonly writes: WriteRequests;
   /** True while the store takes part in a cluster snapshot. */
   readonly isBackingUp: () => boolean;
-  /** Absent in tests without a disk level. */
-  readonly isCrowded?: (() => boolean) | undefined;
+  readonly isCrowded: () => boolean;
 }
 
 export interface MergeProbe {
@@ -59,7 +58,7 @@ export class LocalMerges {
     const { host, shards, isBackingUp } = this.#options;
     const durableGeneration = host.userShard(shardId)?.durableGeneration ?? 0;
     const replica = shards.get(shardId);
-    const isCrowded = this.#options.isCrowded?.() === true;
+    const isCrowded = this.#options.isCrowded();
     if (replica === undefined) return { durableGeneration, isBusy: true, isCrowded };
     const isShardBusy = this.isLeaving(replica) || shards.isClosed(replica);
     const isBusy = isShardBusy || isBackingUp() || host.hasRangeToDelete();

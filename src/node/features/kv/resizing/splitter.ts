@@ -12,7 +12,6 @@ import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { SplitCommand } from '../../machine/split-command.ts';
 import type { KvReplica } from '../kv-shards.ts';
 import { encodeCommand } from '../state/commands.ts';
-import type { KvMachine } from '../state/kv-machine.ts';
 import { decodeResult } from '../state/results.ts';
 import { GrowthThrottle } from './growth-throttle.ts';
 import { measureKeys } from './key-sizes.ts';
@@ -81,7 +80,7 @@ export class Splitter {
       this.#queued.add(replica.shardId);
       return;
     }
-    void this.#run(replica, () => this.#splitBySize(replica, machine));
+    void this.#run(replica, () => this.#splitBySize(replica));
   }
 
   /** Throws OVERLOADED if new data must wait until this shard is split. */
@@ -160,9 +159,9 @@ export class Splitter {
     });
   }
 
-  async #splitBySize(replica: KvReplica, machine: KvMachine): Promise<SplitAttempt> {
+  async #splitBySize(replica: KvReplica): Promise<SplitAttempt> {
     const { epoch, start } = replica.meta;
-    const { keys, sizeBytes } = machine.counters;
+    const { keys, sizeBytes } = replica.machine.counters;
     const targetBytes = this.#options.capacityBytes;
     const planner = new SplitPlanner({ start, sizeBytes, targetBytes });
     const parts = await this.#measure(replica, planner);

@@ -3,8 +3,8 @@
 //
 // A replica that does not know a kind returns `bad-command` while the others apply it, and so
 // diverges. One release must therefore learn to decode a new kind before the next may propose it.
-// All releases know the kinds in this file, except that a check needs cluster version 5, a put with
-// a TTL or a lease version 6, and the kinds from 20 version 10.
+// All releases know the commands in this file, except that a check needs cluster version 5, a put
+// with a TTL or a lease version 6, and the kinds from 20 version 10.
 //
 // A command carries everything needed to apply it: the generation it was addressed to, and the
 // session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.
@@ -46,15 +46,25 @@ export interface BatchCommand extends WriteHeader {
 
 export type Command = WriteCommand | BatchCommand | SplitCommand;
 
-export const COMMAND_VERSION = 1;
-/** Other files use the kinds 3, 5, 6 and 10 to 14. Those from 7 occur only inside a command. */
+const COMMAND_VERSION = 1;
+/**
+ * The kinds 7 to 9 and those from 20 occur only inside a command. A split has the kind 3, and the
+ * core uses those from 0x40.
+ */
 export const KIND = {
   put: 1,
   delete: 2,
   batch: 4,
+  restore: 5,
+  transaction: 6,
   check: 7,
   putWithTtl: 8,
   leasedPut: 9,
+  expiry: 10,
+  history: 11,
+  timestamped: 12,
+  maintenance: 13,
+  deleteKeys: 14,
   keepingPut: 20,
   increment: 21,
   touch: 22,
@@ -62,9 +72,18 @@ export const KIND = {
 } as const;
 export const PRECONDITION = { none: 0, absent: 1, present: 2, version: 3 } as const;
 
+/** Undefined if the command has an unknown version. */
+export function kindOf(bytes: Uint8Array): number | undefined {
+  return bytes[0] === COMMAND_VERSION ? bytes[1] : undefined;
+}
+
+export function commandWriter(kind: number, capacity?: number): ByteWriter {
+  return new ByteWriter(capacity).u8(COMMAND_VERSION).u8(kind);
+}
+
 export function encodeCommand(command: Command): Uint8Array {
   if (command.type === 'split') return encodeSplit(command);
-  const writer = new ByteWriter(estimate(command)).u8(COMMAND_VERSION).u8(KIND[command.type]);
+  const writer = commandWriter(KIND[command.type], estimate(command));
   encodeHeader(writer, command);
   if (command.type === 'batch') encodeWrites(writer, command.writes);
   else encodeWrite(writer, command);

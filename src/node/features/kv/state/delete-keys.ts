@@ -1,10 +1,10 @@
 // One step of a range deletion. Applying an entry cannot wait for a scan, so the leader lists the
 // keys. It adds their sizes, which saves every replica a read of each key. Needs cluster version 7.
 
-import { ByteReader, ByteWriter, DecodeError } from '../../../../lib/kernel/byte-codec.ts';
+import { ByteReader, DecodeError } from '../../../../lib/kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { ApplyBatch } from '../../../core/shard/model/state-machine.ts';
-import { COMMAND_VERSION, encodeHeader, readHeader, type WriteHeader } from './commands.ts';
+import { commandWriter, encodeHeader, KIND, readHeader, type WriteHeader } from './commands.ts';
 import type { ShardValues } from './shard-values.ts';
 
 export interface ListedKey {
@@ -26,9 +26,6 @@ export interface DeleteKeysCommand extends WriteHeader {
   readonly writes: readonly ListedKey[];
 }
 
-/** Must differ from the kinds of the other commands of a shard. */
-const KIND = 14;
-
 /** Returns the number of deleted keys, which share one version. */
 export function deleteKeys(
   { writes, lastVersion }: DeleteKeysCommand,
@@ -48,12 +45,8 @@ export function deleteKeys(
   return count;
 }
 
-export function isDeleteKeys(bytes: Uint8Array): boolean {
-  return bytes[0] === COMMAND_VERSION && bytes[1] === KIND;
-}
-
 export function encodeDeleteKeys(command: DeleteKeysCommand): Uint8Array {
-  const writer = new ByteWriter().u8(COMMAND_VERSION).u8(KIND);
+  const writer = commandWriter(KIND.deleteKeys);
   encodeHeader(writer, command);
   writer.bytes(command.key).bytes(command.next).u64(command.lastVersion);
   for (const { key, valueBytes, hasTimer } of command.writes)

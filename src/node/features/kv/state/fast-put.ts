@@ -3,7 +3,7 @@
 
 import { readU64 } from '../../../../lib/kernel/byte-codec.ts';
 import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
-import { COMMAND_VERSION, KIND, PRECONDITION } from './commands.ts';
+import { KIND, kindOf, PRECONDITION } from './commands.ts';
 
 export interface FastPut {
   readonly generation: number;
@@ -26,7 +26,7 @@ const KEY_AT = KEY_LENGTH_AT + 4;
 /** Returns undefined for any other command and for malformed input. */
 export function readFastPut(command: Buffer): FastPut | undefined {
   if (command.length < KEY_AT + 4) return undefined;
-  if (command[0] !== COMMAND_VERSION || command[1] !== KIND.put) return undefined;
+  if (kindOf(command) !== KIND.put) return undefined;
   if (command[PRECONDITION_AT] !== PRECONDITION.none) return undefined;
   const keyEnd = KEY_AT + command.readUInt32BE(KEY_LENGTH_AT);
   const valueAt = keyEnd + 4;

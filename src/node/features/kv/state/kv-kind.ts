@@ -11,9 +11,10 @@ import {
   machineRange,
   timerRange,
 } from '../../../core/storage/keys.ts';
+import { KIND, kindOf } from './commands.ts';
 import { readTimestamped } from './expiry/timestamped-command.ts';
 import { KvMachine } from './kv-machine.ts';
-import { decodeRestoreCommand, isRestoreCommand } from './restore/restore-commands.ts';
+import { decodeRestoreCommand } from './restore/restore-commands.ts';
 import { decodeShardCommand, entriesOf } from './shard-command.ts';
 import { ValueMetadataCache } from './value-metadata-cache.ts';
 
@@ -36,7 +37,8 @@ export function kvKind(clock: Pick<Clock, 'now'>): ShardKind<KvMachine> {
 /** The same commands that the leader admits as new data. */
 function addsData(stamped: Uint8Array): boolean {
   const bytes = readTimestamped(stamped)?.command ?? stamped;
-  if (isRestoreCommand(bytes)) return tryDecode(bytes, decodeRestoreCommand)?.action === 'load';
+  if (kindOf(bytes) === KIND.restore)
+    return tryDecode(bytes, decodeRestoreCommand)?.action === 'load';
   const command = tryDecode(bytes, decodeShardCommand);
   if (command === undefined || command.type === 'split') return false;
   return command.type === 'grant' || entriesOf(command).some(writesValue);

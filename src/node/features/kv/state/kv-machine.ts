@@ -26,6 +26,7 @@ import { machineRange, machineStateKey, sessionRange } from '../../../core/stora
 import { type RecordReader, WriteBuffer } from '../../../core/storage/write-buffer.ts';
 import { SessionTable } from '../../machine/sessions.ts';
 import { ShardClock } from '../../machine/shard-clock.ts';
+import { KIND, kindOf } from './commands.ts';
 import { deleteKeys } from './delete-keys.ts';
 import type { Binding } from './expiry/expiry-commands.ts';
 import { expireKeys } from './expiry/key-expiry.ts';
@@ -45,7 +46,7 @@ import {
 import { MergeParticipant } from './resizing/merge-participant.ts';
 import { decodeLoad } from './restore/loaded-entries.ts';
 import { LoadedRanges } from './restore/loaded-ranges.ts';
-import { decodeRestoreCommand, isRestoreCommand } from './restore/restore-commands.ts';
+import { decodeRestoreCommand } from './restore/restore-commands.ts';
 import {
   accepts,
   isRestoring,
@@ -224,7 +225,8 @@ export class KvMachine implements StateMachine {
 
   #applyCommand(bytes: Uint8Array, batch: ApplyBatch): Uint8Array {
     if (this.merges.phase === 'frozen') return encodeResult({ type: 'epoch-not-match' });
-    if (isRestoreCommand(bytes)) return encodeResult({ type: this.#applyRestore(bytes, batch) });
+    if (kindOf(bytes) === KIND.restore)
+      return encodeResult({ type: this.#applyRestore(bytes, batch) });
     if (isRestoring(this.#restore)) return encodeResult({ type: 'restoring' });
     const put = readFastPut(view(bytes));
     return (put && this.#applyPut(put, batch)) ?? this.#applyAny(bytes, batch);

@@ -1,7 +1,7 @@
 // The record with the shard-wide state of the state machine. Replicas compare its bytes, so each
 // state is written in the oldest version that can hold it.
 
-import { type ByteReader, ByteWriter, DecodeError } from '../../../../lib/kernel/byte-codec.ts';
+import { type ByteReader, ByteWriter, readOneOf } from '../../../../lib/kernel/byte-codec.ts';
 import { checksummedRecord, readRecord } from '../../../core/storage/checksum.ts';
 import type { MergeState } from './resizing/merge-participant.ts';
 import { type RestoreState, readRestoreState, writeRestoreState } from './restore/restore-state.ts';
@@ -72,11 +72,4 @@ function readOlder(reader: ByteReader, version: number): MachineRecord {
     restore: version === VERSION.withRestore ? readRestoreState(reader) : undefined,
     merge: undefined,
   };
-}
-
-function readOneOf<Name extends string>(reader: ByteReader, names: readonly Name[]): Name {
-  const code = reader.u8();
-  const name = names[code];
-  if (name !== undefined) return name;
-  throw new DecodeError(`Code ${code} stands for none of ${names.join(', ')}`);
 }

@@ -5,25 +5,25 @@ import type { BatchEntry } from '../../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { SplitCommand } from '../../machine/split-command.ts';
-import { type BatchCommand, decodeCommand, encodeCommand, type WriteCommand } from './commands.ts';
 import {
-  type DeleteKeysCommand,
-  decodeDeleteKeys,
-  encodeDeleteKeys,
-  isDeleteKeys,
-} from './delete-keys.ts';
+  type BatchCommand,
+  decodeCommand,
+  encodeCommand,
+  KIND,
+  kindOf,
+  type WriteCommand,
+} from './commands.ts';
+import { type DeleteKeysCommand, decodeDeleteKeys, encodeDeleteKeys } from './delete-keys.ts';
 import {
   decodeExpiryCommand,
   type ExpiryCommand,
   encodeExpiryCommand,
-  isEncodedExpiryCommand,
   isExpiryCommand,
 } from './expiry/expiry-commands.ts';
 import {
   decodeHistoryCommand,
   encodeHistoryCommand,
   type HistoryCommand,
-  isEncodedHistoryCommand,
   isHistoryCommand,
 } from './history/history-commands.ts';
 import {
@@ -31,7 +31,6 @@ import {
   encodeMaintenanceCommand,
   isMaintenanceCommand,
   type MaintenanceCommand,
-  maintenanceTypeOf,
 } from './resizing/maintenance-commands.ts';
 import type { Age, Claim } from './transactions/transaction.ts';
 import {
@@ -39,7 +38,6 @@ import {
   type CommitCommand,
   decodeTransactionCommand,
   encodeTransactionCommand,
-  isTransactionCommand,
   type LockingCommand,
   type PrepareCommand,
   rangesOf,
@@ -77,11 +75,12 @@ export function encodeShardCommand(command: ShardCommand): Uint8Array {
 
 /** Throws DecodeError. */
 export function decodeShardCommand(bytes: Uint8Array): ShardCommand | SplitCommand {
-  if (isEncodedExpiryCommand(bytes)) return decodeExpiryCommand(bytes);
-  if (isEncodedHistoryCommand(bytes)) return decodeHistoryCommand(bytes);
-  if (isDeleteKeys(bytes)) return decodeDeleteKeys(bytes);
-  if (maintenanceTypeOf(bytes) !== undefined) return decodeMaintenanceCommand(bytes);
-  return isTransactionCommand(bytes) ? decodeTransactionCommand(bytes) : decodeCommand(bytes);
+  const kind = kindOf(bytes);
+  if (kind === KIND.expiry) return decodeExpiryCommand(bytes);
+  if (kind === KIND.history) return decodeHistoryCommand(bytes);
+  if (kind === KIND.deleteKeys) return decodeDeleteKeys(bytes);
+  if (kind === KIND.maintenance) return decodeMaintenanceCommand(bytes);
+  return kind === KIND.transaction ? decodeTransactionCommand(bytes) : decodeCommand(bytes);
 }
 
 /** The entries that the command evaluates in its own shard. */

@@ -2,8 +2,10 @@
 // state for a watcher, except while that watcher waits.
 
 import type { WatchEvent } from '../../../../lib/api/kv/watch-types.ts';
+import { lowerBound } from '../../../../lib/collections/sorted-entries.ts';
 import {
   compareBytes,
+  endsAfter,
   type KeyRange,
   rangeContains,
   toMapKey,
@@ -119,12 +121,13 @@ export class Feed implements KeyRange {
   }
 
   append({ records, position, turnover, omitsValues }: HistoryPage): void {
-    const keys = records.flatMap(({ events }) => events.map(({ key }) => key));
-    for (const key of keys)
+    const changes = records.flatMap(({ events }) => events);
+    for (const { key } of changes)
       for (const one of this.#subscribers.get(toMapKey(key)) ?? []) this.#wake(one);
-    if (this.#subscribers.has(RANGES)) keys.sort(compareBytes);
+    if (this.#subscribers.has(RANGES)) changes.sort((a, b) => compareBytes(a.key, b.key));
     for (const one of this.#subscribers.get(RANGES) ?? []) {
-      if (hasKeyIn(keys, one.piece)) this.#wake(one);
+      const first = changes[lowerBound(changes, one.piece.start)];
+      if (first !== undefined && endsAfter(one.piece.end, first.key)) this.#wake(one);
     }
     for (const record of records) {
       const events = record.events.map(copyOf);
@@ -168,18 +171,6 @@ export class Feed implements KeyRange {
       this.#bytes -= bytesOf(events);
     }
   }
-}
-
-function hasKeyIn(sorted: readonly Uint8Array[], range: KeyRange): boolean {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const key = sorted[middle] ?? range.start;
-    if (rangeContains(range, key)) return true;
-    if (compareBytes(key, range.start) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return false;
 }
 
 function isOneKey({ start, end }: KeyRange): boolean {

@@ -2,7 +2,7 @@
 
 import type { ScanRequest } from '../../../../lib/api/kv/kv-types.ts';
 import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
 import type {
   HistoryResponse,
   HistoryResponseInit,
@@ -38,7 +38,7 @@ export const HISTORY: ShardOperation<
   }),
   decodeRequest: ({ start, end, ...fields }, { budget }) => {
     if (fields.bytesMax <= BYTES_CEILING) return { ...fields, range: { start, end }, budget };
-    throw new MatrixError('INVALID_ARGUMENT', `Size limit ${fields.bytesMax} is out of range`);
+    throw invalid(`Size limit ${fields.bytesMax} is out of range`);
   },
   encodeResult: (page) => ({ case: 'history', value: toHistoryResponse(page) }),
   decodeResult: (result) =>

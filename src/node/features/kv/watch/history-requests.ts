@@ -14,6 +14,7 @@ import {
 } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { nativeRange } from '../../../../lib/kernel/native-range.ts';
+import { withinBudget } from '../../../core/routing/call-context.ts';
 import { type Address, pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { ReadRequests, ShardPage, ShardScan } from '../keys/read-requests.ts';
@@ -101,14 +102,8 @@ export class HistoryRequests {
     const address = { shardId, generation, range: pointRange(key) };
     let untilMs = Math.min(clock.now() + request.waitMs, deadline - RESPONSE_MS);
     if (request.after === undefined) {
-      const replica = await this.#keep(address, { deadline });
-      return {
-        shard: rangeOf(replica),
-        records: [],
-        position: replica.machine.history.position,
-        isLatest: true,
-        turnover: 0,
-      };
+      const { meta, machine } = await this.#keep(address, { deadline });
+      return { ...emptyPage(nativeRange(meta), machine.history.position), isLatest: true };
     }
     let turnover = 0;
     for (let { after } = request; ; ) {
@@ -116,7 +111,7 @@ export class HistoryRequests {
       keeper.wasRead(shardId);
       if (!history.covers(after)) await this.#keep(address, { deadline, after });
       const read = async (): Promise<LocalPage> => this.#readNow(address, { ...request, after });
-      const page = await (budget?.run(read, { deadline }) ?? read());
+      const page = await withinBudget({ budget, deadline }, read);
       const isEmpty = page.records.length === 0 && page.originEnd === undefined;
       turnover += page.turnover;
       if (!isEmpty && request.mayOmitValues === true && (page.backlog ?? 0) >= BACKLOG_MAX)
@@ -140,7 +135,7 @@ export class HistoryRequests {
       position = replica.machine.history.position;
     };
     const read = (): Promise<ShardPage> => this.#options.reads.scan(request, deadline, onRead);
-    const { items, next } = await (budget?.run(read, { deadline }) ?? read());
+    const { items, next } = await withinBudget({ budget, deadline }, read);
     return next === undefined ? { items, position } : { items, next, position };
   }
 
@@ -204,7 +199,7 @@ export class HistoryRequests {
     const replica = shards.check(address);
     const { history } = replica.machine;
     const { floor, originEnd } = history.state;
-    const shard = rangeOf(replica);
+    const shard = nativeRange(replica.meta);
     // A caller that follows an origin asks for keys that have left the shard.
     const range =
       request.upTo === undefined ? intersectRanges(shard, request.range) : request.range;
@@ -212,17 +207,9 @@ export class HistoryRequests {
     if (merged.some((one) => after < one.floor)) throw historyGone(range);
     // The position stems from the merged shard, so this history need not reach back to it.
     const quiet = after < floor && merged.find((one) => rangeContains(one, range.start));
-    if (quiet && request.upTo === undefined) {
-      return {
-        shard: intersectRanges(shard, quiet),
-        records: [],
-        position: quiet.position,
-        isLatest: false,
-        turnover: 0,
-      };
-    }
-    if (originEnd !== undefined && after < floor)
-      return { shard, records: [], position: floor, isLatest: false, turnover: 0, originEnd };
+    if (quiet && request.upTo === undefined)
+      return emptyPage(intersectRanges(shard, quiet), quiet.position);
+    if (originEnd !== undefined && after < floor) return { ...emptyPage(shard, floor), originEnd };
     if (!history.covers(after)) throw historyGone(range);
     budget?.check();
     const query = { range, after, upTo, bytesMax, isStrict };
@@ -264,6 +251,6 @@ function withoutValues({ position, events }: HistoryRecord): HistoryRecord {
   };
 }
 
-function rangeOf({ meta }: KvReplica): KeyRange {
-  return nativeRange(meta);
+function emptyPage(shard: KeyRange, position: number): HistoryPage {
+  return { shard, records: [], position, isLatest: false, turnover: 0 };
 }

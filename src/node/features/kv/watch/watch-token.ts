@@ -11,7 +11,7 @@ import {
   view,
 } from '../../../../lib/kernel/bytes.ts';
 import { CorruptionError } from '../../../../lib/kernel/corruption.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { checksummedRecord, readRecord } from '../../../core/storage/checksum.ts';
 
 /** The watcher has seen the changes of these keys up to this position of their shard's history. */
@@ -92,8 +92,5 @@ function keyOf({ start, end }: KeyRange): Uint8Array {
 }
 
 function malformed(): MatrixError {
-  return new MatrixError(
-    'INVALID_ARGUMENT',
-    'The token is malformed, or belongs to a watch of another range',
-  );
+  return invalid('The token is malformed, or belongs to a watch of another range');
 }

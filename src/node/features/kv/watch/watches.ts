@@ -10,9 +10,10 @@ import {
   type KeyRange,
 } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
+import { withinBudget } from '../../../core/routing/call-context.ts';
 import { visitAll } from '../../../core/routing/visit-all.ts';
 import {
   type Collected,
@@ -58,8 +59,7 @@ export class Watches {
     const { clock, observer } = this.#options;
     const { start, end, token, initial } = request;
     const range = { start, end };
-    if (isEmptyRange(range))
-      throw new MatrixError('INVALID_ARGUMENT', 'The range of a watch must end after its start');
+    if (isEmptyRange(range)) throw invalid('The range of a watch must end after its start');
     const waitMs = token === undefined ? 0 : request.waitMs;
     const untilMs = Math.min(clock.now() + waitMs, context.deadline - RESPONSE_MS);
     try {
@@ -104,7 +104,7 @@ export class Watches {
         throw new MatrixError('UNAVAILABLE', 'The node is stopping', { retry: 'elsewhere' });
       const collect = (): Promise<Collected> =>
         collectEvents(this.#sources, { range, pieces }, context);
-      const collected = await (budget?.run(collect, context) ?? collect());
+      const collected = await withinBudget(context, collect);
       ({ pieces } = collected);
       const hasListed = isListing && unlistedOf({ range, pieces }) === undefined;
       const isOver = clock.now() >= untilMs;

@@ -2,8 +2,8 @@
 // session: a duplicate has no effect, or only extends a lease or leaves an empty one to expire.
 
 import type { LeaseId } from '../../../../../lib/api/kv/lease-id.ts';
-import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
-import { COMMAND_VERSION, readLeaseId, readTtl, writeLeaseId } from '../commands.ts';
+import { ByteReader, type ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
+import { commandWriter, KIND, kindOf, readLeaseId, readTtl, writeLeaseId } from '../commands.ts';
 
 /** The end of a lease deletes the key if it still has this version. */
 export interface Binding {
@@ -44,8 +44,6 @@ export interface ExpireCommand extends Expiry {
 
 export type ExpiryCommand = LeaseCommand | ExpireCommand;
 
-/** Must differ from the kinds of the other commands of a shard. */
-const KIND = 10;
 /** Added to the position of the type. */
 const MARKED = 0x80;
 /** The position in this list is stored, so new entries go at the end. */
@@ -63,13 +61,9 @@ export function isExpiryCommand(command: { readonly type: string }): command is 
   return (TYPES as readonly string[]).includes(command.type);
 }
 
-export function isEncodedExpiryCommand(bytes: Uint8Array): boolean {
-  return bytes[0] === COMMAND_VERSION && bytes[1] === KIND;
-}
-
 export function encodeExpiryCommand(command: ExpiryCommand): Uint8Array {
   const mark = 'isMarked' in command && command.isMarked ? MARKED : 0;
-  const writer = new ByteWriter().u8(COMMAND_VERSION).u8(KIND);
+  const writer = commandWriter(KIND.expiry);
   writer.u8(TYPES.indexOf(command.type) + mark).u64(command.generation);
   if (command.type === 'expire') for (const key of command.keys) writer.bytes(key);
   else if (command.type === 'grant') writer.bytes(command.key).u64(command.ttlMs);
@@ -81,7 +75,7 @@ export function encodeExpiryCommand(command: ExpiryCommand): Uint8Array {
 /** Throws DecodeError. Keys are views of `bytes`. */
 export function decodeExpiryCommand(bytes: Uint8Array): ExpiryCommand {
   const [, , code = -1] = bytes;
-  const type = isEncodedExpiryCommand(bytes) ? TYPES[code % MARKED] : undefined;
+  const type = kindOf(bytes) === KIND.expiry ? TYPES[code % MARKED] : undefined;
   if (type === undefined) throw new DecodeError('Unknown expiry command');
   const reader = new ByteReader(bytes, 3);
   const command = readCommand(reader, type);

@@ -1,11 +1,9 @@
 // The wrapper in which a command carries the leader's timestamp for the shard clock (ADR 0051).
 
-import { ByteWriter, readU64 } from '../../../../../lib/kernel/byte-codec.ts';
+import { readU64 } from '../../../../../lib/kernel/byte-codec.ts';
 import { view } from '../../../../../lib/kernel/bytes.ts';
-import { COMMAND_VERSION } from '../commands.ts';
+import { commandWriter, KIND, kindOf } from '../commands.ts';
 
-/** Must differ from the kinds of the other commands of a shard. */
-const KIND = 12;
 const TIMESTAMP_AT = 2;
 const COMMAND_AT = TIMESTAMP_AT + 8;
 /** Low enough that adding a TTL stays exact. */
@@ -13,16 +11,15 @@ const TIMESTAMP_MAX = 2 ** 52;
 
 /** With an empty command, the timestamp only advances the clock. Needs cluster version 6. */
 export function withTimestamp(timestamp: number, command: Uint8Array): Uint8Array {
-  const writer = new ByteWriter(COMMAND_AT + command.length);
-  return writer.u8(COMMAND_VERSION).u8(KIND).u64(timestamp).raw(command).finish();
+  const writer = commandWriter(KIND.timestamped, COMMAND_AT + command.length);
+  return writer.u64(timestamp).raw(command).finish();
 }
 
 /** The inverse of `withTimestamp`. Undefined for any other command and for malformed input. */
 export function readTimestamped(
   bytes: Uint8Array,
 ): { readonly timestamp: number; readonly command: Uint8Array } | undefined {
-  if (bytes[1] !== KIND || bytes[0] !== COMMAND_VERSION || bytes.length < COMMAND_AT)
-    return undefined;
+  if (kindOf(bytes) !== KIND.timestamped || bytes.length < COMMAND_AT) return undefined;
   const timestamp = readU64(view(bytes), TIMESTAMP_AT);
   return timestamp > TIMESTAMP_MAX ? undefined : { timestamp, command: bytes.subarray(COMMAND_AT) };
 }

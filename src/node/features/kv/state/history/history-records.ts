@@ -2,7 +2,7 @@
 // keys. Records are numbered without gaps, so that single reads can find and trim them.
 
 import type { WatchEvent } from '../../../../../lib/api/kv/watch-types.ts';
-import { type ByteReader, ByteWriter } from '../../../../../lib/kernel/byte-codec.ts';
+import { type ByteReader, ByteWriter, readList } from '../../../../../lib/kernel/byte-codec.ts';
 import { EMPTY, type KeyRange } from '../../../../../lib/kernel/bytes.ts';
 import {
   checksummedRecord,
@@ -136,7 +136,7 @@ export function readHistoryState(key: Uint8Array, record: Uint8Array): HistorySt
 }
 
 function readMerged(reader: ByteReader): readonly MergedRange[] {
-  return Array.from({ length: reader.u32() }, () => ({
+  return readList(reader, () => ({
     start: Uint8Array.from(reader.bytes()),
     end: Uint8Array.from(reader.bytes()),
     floor: reader.u64(),

@@ -2,7 +2,7 @@
 
 import {
   ByteReader,
-  ByteWriter,
+  type ByteWriter,
   DecodeError,
   tryDecode,
 } from '../../../../../lib/kernel/byte-codec.ts';
@@ -13,7 +13,7 @@ import {
   type SessionHandover,
   writeSessions,
 } from '../../../machine/session-records.ts';
-import { COMMAND_VERSION } from '../commands.ts';
+import { commandWriter, KIND, kindOf } from '../commands.ts';
 import { readTimestamped } from '../expiry/timestamped-command.ts';
 import { readSignedSize, type ShardSize, writeSignedSize } from '../shard-counters.ts';
 import { type MovedKey, readMovedKeys, writeMovedKeys } from './moved-keys.ts';
@@ -48,8 +48,6 @@ export type MergeCommand = Extract<MaintenanceCommand, { readonly type: 'merge' 
 
 type Type = MaintenanceCommand['type'];
 
-/** Must differ from the kinds of the other commands of a shard. */
-const KIND = 13;
 /** The position in this list is stored, so new entries go at the end. */
 const TYPES: readonly Type[] = ['start-count', 'finish-count', 'freeze', 'merge', 'confirm-merge'];
 
@@ -61,11 +59,11 @@ export function isMaintenanceCommand(command: {
 
 /** Undefined for any other command. */
 export function maintenanceTypeOf(bytes: Uint8Array): Type | undefined {
-  return bytes[1] === KIND && bytes[0] === COMMAND_VERSION ? TYPES[bytes[2] ?? -1] : undefined;
+  return kindOf(bytes) === KIND.maintenance ? TYPES[bytes[2] ?? -1] : undefined;
 }
 
 export function encodeMaintenanceCommand(command: MaintenanceCommand): Uint8Array {
-  const writer = new ByteWriter().u8(COMMAND_VERSION).u8(KIND).u8(TYPES.indexOf(command.type));
+  const writer = commandWriter(KIND.maintenance).u8(TYPES.indexOf(command.type));
   writer.u64(command.generation).bytes(command.key);
   if (command.type === 'finish-count') writeSignedSize(writer, command.correction);
   if (command.type === 'freeze') writer.u64(command.lastVersion);

@@ -1,8 +1,8 @@
 // The commands of a restore, which need cluster version 4. They are idempotent, so they have no
 // session. `restore-state.ts` defines when each one takes effect.
 
-import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
-import { COMMAND_VERSION } from '../commands.ts';
+import { ByteReader, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
+import { commandWriter, KIND, kindOf } from '../commands.ts';
 
 export type RestoreChange = { readonly backupId: string } & (
   | { readonly action: 'begin'; readonly versionFloor: number }
@@ -14,21 +14,15 @@ export type RestoreChange = { readonly backupId: string } & (
 
 export type RestoreCommand = RestoreChange & { readonly generation: number };
 
-/** Must differ from the kinds in commands.ts, hash-commands.ts and entry-batch.ts. */
-const KIND = 5;
 /** The position in this list is stored, so new entries go at the end. */
 const ACTIONS: readonly RestoreChange['action'][] = ['begin', 'load', 'finish', 'abort'];
 const HEADER_BYTES = 3 + 8 + 4;
 
-export function isRestoreCommand(bytes: Uint8Array): boolean {
-  return bytes[0] === COMMAND_VERSION && bytes[1] === KIND;
-}
-
 export function encodeRestoreCommand(command: RestoreCommand): Uint8Array {
   const { action, generation, backupId } = command;
   const payloadBytes = action === 'load' ? command.entries.length : 8;
-  const writer = new ByteWriter(HEADER_BYTES + backupId.length + payloadBytes);
-  writer.u8(COMMAND_VERSION).u8(KIND).u8(ACTIONS.indexOf(action)).u64(generation).text(backupId);
+  const writer = commandWriter(KIND.restore, HEADER_BYTES + backupId.length + payloadBytes);
+  writer.u8(ACTIONS.indexOf(action)).u64(generation).text(backupId);
   if (action === 'begin') writer.u64(command.versionFloor);
   if (action === 'load') writer.raw(command.entries);
   return writer.finish();
@@ -36,7 +30,7 @@ export function encodeRestoreCommand(command: RestoreCommand): Uint8Array {
 
 /** Throws DecodeError. The entries of a load are a view of `bytes`, and are not validated. */
 export function decodeRestoreCommand(bytes: Uint8Array): RestoreCommand {
-  const action = isRestoreCommand(bytes) ? ACTIONS[bytes[2] ?? -1] : undefined;
+  const action = kindOf(bytes) === KIND.restore ? ACTIONS[bytes[2] ?? -1] : undefined;
   if (action === undefined) throw new DecodeError('Unknown restore command');
   const reader = new ByteReader(bytes, 3);
   const header = { generation: reader.u64(), backupId: reader.text() };

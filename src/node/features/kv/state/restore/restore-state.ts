@@ -11,7 +11,7 @@
 import {
   type ByteReader,
   type ByteWriter,
-  DecodeError,
+  readOneOf,
 } from '../../../../../lib/kernel/byte-codec.ts';
 
 export interface RestoreState {
@@ -35,6 +35,10 @@ export function isRestoring(state: ShardPhase | undefined): state is RestoreStat
   return state?.phase === 'begun' || state?.phase === 'loading';
 }
 
+export function belongsTo(state: ShardPhase, backupId: string): boolean {
+  return 'backupId' in state && state.backupId === backupId;
+}
+
 /** Whether the step has an effect on a shard in this phase. */
 export function accepts(state: ShardPhase, { action, backupId }: RestoreStep): boolean {
   if (state.phase === 'unwritten') return action === 'begin' || action === 'abort';
@@ -47,8 +51,5 @@ export function writeRestoreState(writer: ByteWriter, { phase, backupId }: Resto
 }
 
 export function readRestoreState(reader: ByteReader): RestoreState {
-  const code = reader.u8();
-  const phase = PHASES[code];
-  if (phase === undefined) throw new DecodeError(`Unknown restore phase ${code}`);
-  return { phase, backupId: reader.text() };
+  return { phase: readOneOf(reader, PHASES), backupId: reader.text() };
 }

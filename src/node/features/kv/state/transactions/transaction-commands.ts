@@ -9,12 +9,14 @@ import {
 } from '../../../../../lib/api/kv/batches.ts';
 import type { BatchEntry, BatchedResult } from '../../../../../lib/api/kv/kv-types.ts';
 import type { LeaseId } from '../../../../../lib/api/kv/lease-id.ts';
-import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
+import { ByteReader, type ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
 import { equalBytes, type KeyRange } from '../../../../../lib/kernel/bytes.ts';
 import {
-  COMMAND_VERSION,
+  commandWriter,
   encodeHeader,
   encodeWrites,
+  KIND,
+  kindOf,
   readHeader,
   readLeaseId,
   readWrites,
@@ -90,8 +92,6 @@ export type LockingCommand = PrepareCommand | LockRangeCommand | LockRangesComma
 
 export type TransactionCommand = LockingCommand | CommitCommand | CleanupCommand;
 
-/** Must differ from the kinds of the other commands of a shard. */
-const KIND = 6;
 /** The position in this list is stored, so new entries go at the end. */
 const TYPES: readonly TransactionCommand['type'][] = [
   'prepare',
@@ -113,15 +113,9 @@ export function rangesOf(command: LockingCommand): readonly KeyRange[] {
   return command.type === 'lock-ranges' ? command.ranges : [];
 }
 
-export function isTransactionCommand(bytes: Uint8Array): boolean {
-  return bytes[0] === COMMAND_VERSION && bytes[1] === KIND;
-}
-
 export function encodeTransactionCommand(command: TransactionCommand): Uint8Array {
-  const writer = new ByteWriter(
-    OVERHEAD_BYTES + ('writes' in command ? bytesOf(command.writes) : 0),
-  );
-  writer.u8(COMMAND_VERSION).u8(KIND).u8(TYPES.indexOf(command.type));
+  const capacity = OVERHEAD_BYTES + ('writes' in command ? bytesOf(command.writes) : 0);
+  const writer = commandWriter(KIND.transaction, capacity).u8(TYPES.indexOf(command.type));
   writeTransaction(writer, command.transaction);
   if ('writes' in command) {
     encodeHeader(writer, command);
@@ -138,7 +132,7 @@ export function encodeTransactionCommand(command: TransactionCommand): Uint8Arra
 
 /** Throws DecodeError. Keys and values are views of `bytes`. */
 export function decodeTransactionCommand(bytes: Uint8Array): TransactionCommand {
-  const type = isTransactionCommand(bytes) ? TYPES[bytes[2] ?? -1] : undefined;
+  const type = kindOf(bytes) === KIND.transaction ? TYPES[bytes[2] ?? -1] : undefined;
   if (type === undefined) throw new DecodeError('Unknown transaction command');
   const reader = new ByteReader(bytes, 3);
   const command = readCommand(reader, type);
