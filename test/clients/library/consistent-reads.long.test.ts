@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client, Item } from '../../../src/client/connect.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
+import { pointRange } from '../../../src/node/core/store/shard-access.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { runBatch } from '../../../src/node/server/operations.ts';
 import { collect } from '../../harness/collect.ts';
@@ -186,6 +187,30 @@ test('a snapshot outlasts writes, splits, elections and its TTL, but no restart'
     run(() => view.get('c')),
     { code: 'SNAPSHOT_GONE' },
   );
+});
+
+test('every node reports a closed snapshot as gone, also one without a part of it', async () => {
+  const { cluster, run } = await start();
+  const request = { keys: [Buffer.from('b')], ranges: [] };
+  const owner = cluster.member('n2').node.kv;
+  const call = { deadline: cluster.member('n2').clock.now() + 5000 };
+  const snapshot = await run(() => owner.openSnapshot(pointRange(Buffer.from('b')), call));
+  await run(() => owner.closeSnapshot(snapshot, call));
+  for (const name of ['n2', 'n4']) {
+    const { node, clock } = cluster.member(name);
+    const context = { deadline: clock.now() + 5000 };
+    const gone = { code: 'SNAPSHOT_GONE' };
+    await assert.rejects(
+      run(() => node.kv.read({ ...request, snapshot }, context)),
+      gone,
+      name,
+    );
+    await assert.rejects(
+      run(() => node.kv.renewSnapshot(snapshot, context)),
+      gone,
+      name,
+    );
+  }
 });
 
 test('a call that cannot use a snapshot rejects the option', async () => {

@@ -1,10 +1,9 @@
 // Calls the pins of a store. Unlike a shard operation, such a call does not follow the leader.
 
 import type { ScanResult } from '../../../../lib/api/kv/kv-types.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { StoreId } from '../../../../lib/kernel/ids.ts';
 import type { ScanResponseInit } from '../../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
-import { fromErrorMessage } from '../../../../lib/wire/protobuf/error-codec.ts';
 import {
   checkedScan,
   fromScanResponse,
@@ -20,6 +19,9 @@ export type PinCallOptions = Pick<RouterOptions, 'transport' | 'addressBook' | '
 
 export type CallPins = (storeId: StoreId, call: PinCall) => Promise<ScanResult>;
 
+/** The transport rejects with the store's own errors too. A retry would only repeat these. */
+const FINAL_CODES: readonly ErrorCode[] = ['SNAPSHOT_GONE', 'TOO_LARGE'];
+
 export function pinCaller(
   { transport, addressBook, localStore }: PinCallOptions,
   localPins: () => Pins,
@@ -33,11 +35,10 @@ export function pinCaller(
         { toStoreId: storeId, deadline: call.deadline },
       )
       .catch((error: unknown) => {
-        if (!(error instanceof MatrixError)) throw error;
+        if (!(error instanceof MatrixError) || FINAL_CODES.includes(error.code)) throw error;
         const text = `Store ${storeId} has a part of the snapshot, and does not respond: ${error.text}`;
         throw new MatrixError('UNAVAILABLE', text, { cause: error });
       });
-    if (response.case === 'error') throw fromErrorMessage(response.value);
     if (response.case === 'pin') return claimPage(fromScanResponse(response.value), call.budget);
     throw new MatrixError(
       'INTERNAL',
