@@ -6,7 +6,7 @@ import type {
   BatchResult,
   CountResult,
   GetResult,
-  Lifetime,
+  KeyPut,
   Precondition,
   ScanRequest,
   ScanResult,
@@ -115,11 +115,7 @@ export interface LeasePage {
 }
 
 /** A put under a lease that has ended fails with NOT_FOUND, and under a full one with TOO_LARGE. */
-export interface PutRequest extends Lifetime {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array;
-  readonly precondition?: Precondition;
-}
+export type PutRequest = Omit<KeyPut, 'type'>;
 
 export interface DeleteRequest {
   readonly key: Uint8Array;

@@ -43,11 +43,8 @@ import {
 import type { ShardCount, ShardGet, ShardScan } from '../../../features/kv/keys/read-requests.ts';
 import type { ShardWrite } from '../../../features/kv/keys/write-requests.ts';
 import { KvRouter } from '../../../features/kv/kv-router.ts';
-import {
-  type BatchCommand,
-  type WriteCommand,
-  writesOf,
-} from '../../../features/kv/state/commands.ts';
+import type { BatchCommand, WriteCommand } from '../../../features/kv/state/commands.ts';
+import { entriesOf } from '../../../features/kv/state/shard-command.ts';
 import { PriorityClock } from '../../../features/kv/transactions/priority-clock.ts';
 import { TRANSACT } from '../../../features/kv/transactions/transact-operation.ts';
 import { AddressBook } from '../../../prophet/client/address-book.ts';
@@ -426,7 +423,7 @@ export class TestStore implements LocalStore {
       const hint = { sessionFloor: group.floor };
       throw new MatrixError('SESSION_EXPIRED', 'Forgotten', { hint });
     }
-    const writes = writesOf(command);
+    const writes = entriesOf(command);
     if (writes.some(({ key }) => !rangeContains(group.meta, key))) {
       throw new MatrixError('INVALID_ARGUMENT', 'Keys lie apart');
     }

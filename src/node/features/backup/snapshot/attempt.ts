@@ -16,6 +16,7 @@
 
 import type { CallOptions } from '../../../../lib/backup/api/call-options.ts';
 import type {
+  ClusterSnapshot,
   ClusterSnapshotRequest,
   ClusterSnapshotShard,
 } from '../../../../lib/backup/api/snapshot-service.ts';
@@ -42,11 +43,7 @@ export interface AttemptOptions extends ClusterSnapshotRequest, CallOptions {
   readonly participant: (storeId: StoreId) => ClusterSnapshotParticipant;
 }
 
-export interface TakenSnapshot {
-  readonly takenAt: number;
-  readonly pauseMs: number;
-  readonly shards: readonly ClusterSnapshotShard[];
-}
+export type TakenSnapshot = Pick<ClusterSnapshot, 'takenAt' | 'pauseMs' | 'shards'>;
 
 /** A shard changed between its report and its confirmation. */
 export class VoidedError extends MatrixError {

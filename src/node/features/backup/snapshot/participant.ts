@@ -1,7 +1,10 @@
 // A store's side of a cluster snapshot, as its coordinator (`attempt.ts`) calls it. Every call may
 // be repeated, delayed or lost. Failures are MatrixErrors.
 
-import type { ClusterSnapshotPage } from '../../../../lib/backup/api/snapshot-service.ts';
+import type {
+  ClusterSnapshotPage,
+  PageRequest,
+} from '../../../../lib/backup/api/snapshot-service.ts';
 import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 
@@ -63,11 +66,7 @@ export interface Confirmation {
   readonly changedShardIds: readonly ShardId[];
 }
 
-export interface PagePosition {
-  readonly shardId: ShardId;
-  /** Inclusive. */
-  readonly start: Uint8Array;
-}
+export type PagePosition = Pick<PageRequest, 'shardId' | 'start'>;
 
 export function isSameState(a: ShardState, b: ShardState): boolean {
   return a.generation === b.generation && a.lastVersion === b.lastVersion;

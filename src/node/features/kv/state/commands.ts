@@ -90,11 +90,6 @@ export function encodeCommand(command: Command): Uint8Array {
   return writer.finish();
 }
 
-/** The writes of a single-key command or a batch. */
-export function writesOf(command: WriteCommand | BatchCommand): readonly BatchEntry[] {
-  return command.type === 'batch' ? command.writes : [command];
-}
-
 /** Throws DecodeError if the bytes are malformed or have an unknown version or kind. */
 export function decodeCommand(bytes: Uint8Array): Command {
   if (isSplit(bytes)) return decodeSplit(bytes);
@@ -280,7 +275,7 @@ function decodePrecondition(reader: ByteReader): Precondition | undefined {
 
 function estimate(command: WriteCommand | BatchCommand): number {
   const headerBytes = 60;
-  const writes = writesOf(command);
+  const writes = command.type === 'batch' ? command.writes : [command];
   const overheadBytes = 20;
   return headerBytes + writes.length * overheadBytes + bytesOf(writes);
 }

@@ -2,14 +2,11 @@
 // such puts, and `decodeCommand` would double the cost of applying them.
 
 import { readU64 } from '../../../../lib/kernel/byte-codec.ts';
-import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
+import { CLIENT_ID_BYTES, type SessionStamp } from '../../../../lib/kernel/write-session.ts';
 import { KIND, kindOf, PRECONDITION } from './commands.ts';
 
-export interface FastPut {
+export interface FastPut extends SessionStamp {
   readonly generation: number;
-  readonly clientId: Uint8Array;
-  readonly sequence: number;
-  readonly acknowledgedBelow: number;
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
