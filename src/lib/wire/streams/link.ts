@@ -43,7 +43,7 @@ export interface LinkEvents<Received> {
   onDrain(): void;
   /**
    * No more frames will arrive. grpc-js also reports this for an interrupted stream, before the
-   * error, so a transfer that must be complete has to mark its end in a frame.
+   * error, so a stream that must be complete has to mark its end in a frame.
    */
   onEnd(): void;
   /**

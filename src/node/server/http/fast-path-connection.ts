@@ -109,7 +109,7 @@ export class FastPathConnection {
     this.#socket.destroy();
   }
 
-  /** Transfers the connection to Node's HTTP server. */
+  /** Hands the connection over to Node's HTTP server. */
   handOver(): void {
     const socket = this.#socket;
     this.#release();

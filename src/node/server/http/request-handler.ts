@@ -37,7 +37,7 @@ interface Admitted extends Exchange, Routed {
   readonly abort: AbortController;
   readonly account: Account;
   readonly allocation: Allocation | undefined;
-  /** Releases the connection's hold on the allocation. Idempotent. */
+  /** Releases the connection's reference to the allocation. Idempotent. */
   readonly release: () => void;
 }
 

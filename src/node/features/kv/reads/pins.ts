@@ -1,5 +1,6 @@
-// A store's parts of the snapshots that clients have open. A pin is an engine snapshot of a range
-// without locks. It does not depend on the replica, so it outlives splits, merges and elections.
+// A store's parts of the open read snapshots. A pin is an engine snapshot of a range without
+// locks. It does not depend on the replica, so it outlives splits, merges and elections. Backups
+// keep their own pins (`cluster-snapshots.ts`), so that clients cannot use up their limit.
 
 import type { ScanItem, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
 import { READ_BYTES_MAX, readTooLarge, SNAPSHOT_TTL_MS } from '../../../../lib/api/kv/reads.ts';

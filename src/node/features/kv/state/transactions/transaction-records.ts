@@ -97,7 +97,7 @@ export class TransactionRecords<Value extends { readonly transaction: Transactio
   /** Returns the copy that is kept. */
   set(value: Value): Value {
     this.delete(value.transaction);
-    return this.#hold(this.#encode(value), { isFlushed: false });
+    return this.#keep(this.#encode(value), { isFlushed: false });
   }
 
   delete(transaction: Transaction): void {
@@ -116,7 +116,7 @@ export class TransactionRecords<Value extends { readonly transaction: Transactio
     const range = this.#kind.rangeOf(this.#shardId);
     for (const { key, value } of records.filter((record) => rangeContains(range, record.key))) {
       readRecord(key, value, (reader) =>
-        this.#hold(Uint8Array.from(reader.rest()), { isFlushed: true }),
+        this.#keep(Uint8Array.from(reader.rest()), { isFlushed: true }),
       );
     }
   }
@@ -145,7 +145,7 @@ export class TransactionRecords<Value extends { readonly transaction: Transactio
     return writer.finish();
   }
 
-  #hold(payload: Uint8Array, { isFlushed }: { readonly isFlushed: boolean }): Value {
+  #keep(payload: Uint8Array, { isFlushed }: { readonly isFlushed: boolean }): Value {
     const value = this.#kind.read(new ByteReader(payload));
     this.#held.set(value.transaction.id, { value, payload, isFlushed });
     this.#bytes += payload.length;
