@@ -2,6 +2,7 @@
 // state, so that a partitioned replica cannot disrupt a healthy leader (thesis 9.6). Only a replica
 // that wins the pre-vote campaigns in a new term.
 
+import { assert } from '../../../lib/kernel/assert.ts';
 import type { ReplicaId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Core, Transition } from './core.ts';
@@ -16,6 +17,8 @@ export class Candidate {
   readonly #votes = new Map<ReplicaId, boolean>();
 
   constructor(core: Core, role: 'pre-candidate' | 'candidate') {
+    assert(core.isVoter(core.id), 'Only a voter may campaign');
+    assert(!core.isInstalling, 'A replica must not campaign before its snapshot is durable');
     this.#core = core;
     this.role = role;
   }

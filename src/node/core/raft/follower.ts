@@ -1,6 +1,7 @@
 // The follower role: appends the leader's entries and starts an election when the leader times out.
 // Learners and replicas that are not members yet are followers that never campaign.
 
+import { assert } from '../../../lib/kernel/assert.ts';
 import type { EntryId, ReplicaId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Core, Transition } from './core.ts';
@@ -48,15 +49,15 @@ export class Follower {
   step(message: Message): Transition | undefined {
     switch (message.type) {
       case 'append':
-        this.#acceptLeader(message.from);
+        this.#acceptLeader(message);
         this.#append(message);
         return undefined;
       case 'heartbeat':
-        this.#acceptLeader(message.from);
+        this.#acceptLeader(message);
         this.#heartbeat(message);
         return undefined;
       case 'snapshot':
-        this.#acceptLeader(message.from);
+        this.#acceptLeader(message);
         this.#restore(message);
         this.#acknowledge(message.from, this.#core.log.commit);
         return undefined;
@@ -124,8 +125,9 @@ export class Follower {
     if (this.#leader !== NO_ID) this.#acknowledge(this.#leader, this.#core.log.commit);
   }
 
-  #acceptLeader(leader: ReplicaId): void {
-    this.#leader = leader;
+  #acceptLeader({ from, term }: Message): void {
+    assert(term === this.#core.term, 'A follower must obey only the leader of its own term');
+    this.#leader = from;
     this.#postponedTicks = 0;
     this.#core.timer.leaderContacted();
   }
@@ -152,9 +154,11 @@ export class Follower {
     }
     // Drop an append that violates the protocol, without storing it or responding.
     if (!isWellFormed(message) || !log.accept(entries)) return;
+    assert(log.holds(entries.at(-1) ?? previous), 'An accepted append must be in the log');
     const last = previous.index + entries.length;
     const isOnlyCommit = entries.length === 0 && last === this.#acknowledged;
     log.commitTo(Math.min(message.commit, last));
+    assert(log.commit <= last, 'An append must commit only entries that match the leader');
     if (this.#committed !== undefined) this.learnCommitted(this.#committed);
     if (isOnlyCommit && this.#core.options.skipsCommitBroadcast === true) return;
     this.#acknowledge(message.from, last);
@@ -199,6 +203,7 @@ export class Follower {
   }
 
   #acknowledge(to: ReplicaId, index: number): void {
+    assert(this.#core.log.term(index) !== undefined, 'An acknowledged entry must be in the log');
     this.#acknowledged = index;
     this.#core.send({ ...this.#core.header(to), type: 'append-response', index });
   }

@@ -1,7 +1,7 @@
 // The leader role: appends proposals, advances the commit index, confirms reads, and steps down
 // when it loses contact with a quorum (CheckQuorum, thesis 6.2).
 
-import { must } from '../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import type { EntryId, LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
@@ -48,6 +48,8 @@ export class Leader {
     this.#reads = new Reads(core.readSequence);
     this.#hibernation = new Hibernation(core.options.quietTicks ?? Number.POSITIVE_INFINITY);
     const { log } = core;
+    assert(core.vote === core.id, 'A leader must have voted for itself');
+    assert(log.last.term < core.term, 'A new leader must have no entry of its own term');
     // Conservatively assume that the inherited log has a configuration change instead of scanning.
     this.#pendingConf = log.last.index;
     this.#eagerCommit = log.last.index + 1;
@@ -114,6 +116,7 @@ export class Leader {
     log.append(entries);
     const first = must(entries[0], 'A proposal must have at least one entry');
     if (kind === 'conf') {
+      assert(this.#pendingConf <= log.applied, 'Only one configuration change may be pending');
       this.#pendingConf = first.index;
       this.broadcastCommitOf(first.index);
     }
@@ -217,6 +220,7 @@ export class Leader {
     this.#isHeartbeatDue = false;
     // Any heartbeat restarts the interval, even one sent for a read.
     this.#heartbeatTicks = 0;
+    assert(!this.#reads.isOpen || this.isReadReady, 'A leader must commit before it serves reads');
     this.#reads.begin(this.#core.log.commit);
     const maySleep = this.#isQuiet;
     const readSequence = this.#reads.newest;
@@ -263,6 +267,7 @@ export class Leader {
     const before = log.commit;
     if (stored <= before || log.term(stored) !== term) return;
     log.commitTo(stored);
+    assert(log.term(log.commit) === term, 'A leader must commit an entry of its own term');
     // While the urgent entry is uncommitted, broadcast every commit that leads up to it.
     const isEager = before < this.#eagerCommit || this.#core.options.skipsCommitBroadcast !== true;
     if (isEager) this.replication.broadcastCommit(stored);

@@ -190,6 +190,7 @@ export class Log {
       () => `Applied index ${index} is above the last delivered index ${this.#applying}`,
     );
     this.#unappliedBytes -= this.bytesBetween(this.#applied, index);
+    // A snapshot may have overtaken the entries that the caller was applying.
     this.#applied = Math.max(this.#applied, index);
     this.#hasBacklog = this.#applied < this.#due;
   }
@@ -201,6 +202,17 @@ export class Log {
 
   hasUnstable(): boolean {
     return this.#storing < this.last.index;
+  }
+
+  /** Asserts the order of the indexes, before the caller acts on them. */
+  assertOrder(): void {
+    const last = this.#truncated.index + this.#entries.length;
+    assert(this.#truncated.index <= this.#applied, 'Only applied entries may be compacted');
+    assert(this.#applied <= this.#applying, 'Only delivered entries may count as applied');
+    assert(this.#applying <= this.#commit, 'Only committed entries may be applied');
+    assert(this.#applying <= this.#storing, 'An entry must not be applied before it is stored');
+    assert(this.#commit <= last, 'The commit index must be within the log');
+    assert(this.#stable <= last, 'A removed entry must not count as durable');
   }
 
   /** Returns the entries that must be written to disk. Each entry is returned once. */
@@ -297,6 +309,7 @@ export class Log {
 
   /** Removes all entries after `last`. */
   #truncateAfter(last: LogIndex): void {
+    assert(last >= this.#commit, 'A committed entry must never be replaced');
     const removed = this.#entries.splice(last - this.#truncated.index);
     this.#bytes -= sizeOf(removed);
     this.#unappliedBytes -= sizeOf(removed);

@@ -208,6 +208,8 @@ export class Raft {
    * because otherwise the old and new configurations could have disjoint majorities.
    */
   applyConf(conf: ConfState): void {
+    const added = conf.voters.length - this.#core.conf.voters.length;
+    assert(Math.abs(added) <= 1, 'A configuration change must add or remove at most one voter');
     this.#core.changeMembers(conf);
     if (this.#role.role !== 'follower') this.#changeRole(this.#role.confChanged());
   }
@@ -300,12 +302,16 @@ export class Raft {
     const isInstalling = content.snapshot !== undefined;
     const committed = isInstalling ? [] : log.takeCommitted(options.limits.applyBytesMax);
     const before = this.#reported;
+    const { last } = log;
+    log.assertOrder();
+    assertFollows(hardState, before);
+    assert(last.term <= hardState.term, 'The log must have no entry of a future term');
     const isElection = before.term !== hardState.term || before.vote !== hardState.vote;
     // Any other state that the messages depend on was persisted by an earlier Ready.
     const mustSync = isElection || isInstalling || entries.length > 0;
     this.#reported = hardState;
     this.#core.isInstalling = isInstalling;
-    this.#inflight = { hardState, last: log.last };
+    this.#inflight = { hardState, last };
     const ready = { ...content, entries, committed, mustSync };
     return isSame(before, hardState) ? ready : { ...ready, hardState };
   }
@@ -506,6 +512,7 @@ export class Raft {
       return;
     }
     if (granted) {
+      assert(request.term === core.term, 'A vote must be cast in the term of its candidate');
       core.voteFor(request.from);
       core.timer.restart();
     }
@@ -564,6 +571,13 @@ export class Raft {
 function wakes(message: Message): boolean {
   if (message.type === 'heartbeat') return message.maySleep !== true;
   return !message.type.endsWith('-response');
+}
+
+function assertFollows({ term, vote, commit }: HardState, before: HardState): void {
+  assert(term >= before.term, 'The term must never decrease');
+  assert(commit >= before.commit, 'The commit index must never decrease');
+  const mayVote = term > before.term || before.vote === NO_ID;
+  assert(mayVote || vote === before.vote, 'A vote must never change within its term');
 }
 
 function isSame(a: HardState, b: HardState): boolean {

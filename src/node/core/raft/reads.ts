@@ -2,6 +2,7 @@
 // turn share a round. A round is confirmed when a quorum acknowledges a heartbeat that was sent
 // after the round began, which proves that no newer leader had committed anything by then.
 
+import { assert } from '../../../lib/kernel/assert.ts';
 import type { LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { ReadState } from './messages.ts';
 import { reachedByMajority } from './quorum.ts';
@@ -53,6 +54,7 @@ export class Reads {
   /** Closes the open round, which the heartbeats that are about to be sent will carry. */
   begin(commit: LogIndex): void {
     if (!this.#isOpen) return;
+    assert(this.#sequence > this.newest, 'A read round must have a new number');
     this.#isOpen = false;
     this.#waiting.push({ sequence: this.#sequence, index: commit });
   }

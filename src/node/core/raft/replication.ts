@@ -2,7 +2,7 @@
 // Appends are not sent immediately. `flush` runs once per Ready and sends each follower what it
 // lacks, so that many proposals share one message.
 
-import { must } from '../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../lib/kernel/assert.ts';
 import type { LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { Core } from './core.ts';
 import type { AppendResponse, Entry, FollowerReport, HeartbeatResponse } from './messages.ts';
@@ -174,7 +174,7 @@ export class Replication {
 
   #stored(id: ReplicaId): LogIndex {
     if (id === this.#core.id) return this.#core.log.stable;
-    return this.#followers.get(id)?.match ?? 0;
+    return must(this.#followers.get(id), 'A leader must track each voter').match;
   }
 
   #wants(progress: Progress): boolean {
@@ -196,6 +196,7 @@ export class Replication {
       this.#wantSnapshot(id, progress);
       return;
     }
+    assert(progress.match < progress.next, 'An append must start after the acknowledged entries');
     const index = progress.next - 1;
     const term = must(log.term(index), () => `Entry ${index} is not in the window`);
     // While the in-flight window is full, send an empty append that carries the commit index.

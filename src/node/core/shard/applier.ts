@@ -1,7 +1,7 @@
 // Applies committed entries: commands to the state machine, and configuration changes, splits and
 // merges to the shard itself. It runs synchronously inside a turn and is deterministic.
 
-import { must } from '../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../lib/kernel/assert.ts';
 import { tryDecode } from '../../../lib/kernel/byte-codec.ts';
 import { type EntryId, NO_ID, PROPHET_SHARD, type ReplicaId } from '../../../lib/kernel/ids.ts';
 import { finish, type Slice, type Steps } from '../../../lib/kernel/steps.ts';
@@ -98,6 +98,7 @@ export class Applier {
 
   /** The store holds nothing else in the range of the pending merge, and has reserved it. */
   admitMerge(): void {
+    assert(this.pendingMerge !== undefined, 'Only a pending merge may be admitted');
     this.#merge = 'admitted';
   }
 
@@ -126,6 +127,7 @@ export class Applier {
 
   /** Writes the state machine's unflushed state to the batch. */
   flush(batch: ApplyBatch): void {
+    assert(!this.isWithinEntry, 'A partly applied entry must not be flushed');
     this.#wantsFlush = false;
     this.#machine.flush(batch);
   }

@@ -1,6 +1,7 @@
 // Adds the durable part of a Ready to the turn's batch, so that the term, vote, commit index and
 // entries are written atomically (lesson 1).
 
+import { assert } from '../../../lib/kernel/assert.ts';
 import { ByteArena } from '../../../lib/kernel/byte-arena.ts';
 import { type LogIndex, NO_ID, type ShardId } from '../../../lib/kernel/ids.ts';
 import type { HardState, Ready, SentMessage } from '../raft/messages.ts';
@@ -37,9 +38,15 @@ export class ReadyWriter {
       putHardState(batch, this.#shardId, this.#hardStateDue, snapshot === undefined);
       this.#hardStateDue = undefined;
     }
-    if (entries.length === 0) return;
-    putEntries(batch, this.#shardId, { entries, lastOnDisk: this.#lastOnDisk, arena: this.#arena });
-    this.#lastOnDisk = entries.at(-1)?.index ?? this.#lastOnDisk;
+    const lastOnDisk = this.#lastOnDisk;
+    const first = entries[0];
+    if (first !== undefined) {
+      assert(first.index <= lastOnDisk + 1, 'The stored log must have no gap');
+      putEntries(batch, this.#shardId, { entries, lastOnDisk, arena: this.#arena });
+      this.#lastOnDisk = first.index + entries.length - 1;
+    }
+    if (hardState === undefined || snapshot !== undefined) return;
+    assert(hardState.commit <= this.#lastOnDisk, 'The commit index must be within the stored log');
   }
 }
 

@@ -319,7 +319,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   }
 
   snapshotEnded(to: ReplicaId, isDelivered: boolean): void {
-    const index = this.#snapshotsSending.get(to) ?? 0;
+    const index = must(this.#snapshotsSending.get(to), 'Only a started snapshot can end');
     this.#snapshotsSending.delete(to);
     this.#raft.reportSnapshot(to, isDelivered ? { ok: true, index } : { ok: false });
   }
@@ -374,6 +374,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
 
   /** Adds pending writes to the turn. If it returns true, the caller must call `finish`. */
   collect(turn: Turn): boolean {
+    assert(this.#ready === undefined, 'A replica must finish one turn before it begins the next');
     this.#proposals.proposeQueued();
     if (this.#reads.hasQueued) this.#startReadRound();
     this.#noticeLeader(turn);
@@ -382,7 +383,11 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     const ready = this.isInitialised ? taken : withoutVoidVotes(taken);
     this.#ready = ready;
     this.#writer.write(ready, turn.batch);
-    for (const message of ready.messages) turn.send(this.shardId, message);
+    for (const message of ready.messages) {
+      assert(message.type !== 'append-response', 'An acknowledgement must wait for the disk');
+      assert(message.type !== 'vote-response', 'A vote must wait for the disk');
+      turn.send(this.shardId, message);
+    }
     for (const to of ready.snapshotsWanted) {
       turn.effect({ type: 'snapshot-wanted', shardId: this.shardId, to });
     }
@@ -460,7 +465,10 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   }
 
   #apply(ready: Ready, turn: Turn): void {
-    if (ready.committed.length > 0) {
+    const { meta } = this;
+    const first = ready.committed[0];
+    if (first !== undefined) {
+      assert(first.index === this.#applier.applied.index + 1, 'Entries must be applied in order');
       const startedAt = this.#clock.now();
       this.#proposals.measureCommits(ready.committed, startedAt);
       const limits = { costMax: this.#limits.applyBytesMax, msMax: APPLY_SLICE_MS };
@@ -471,7 +479,8 @@ export class Replica<Machine extends StateMachine = StateMachine> {
       if (this.isRemoved) return;
       this.#flushes.applied(now);
     }
-    this.#flushIfDue(turn);
+    const isFlushed = this.#flushIfDue(turn);
+    assert(isFlushed || this.meta === meta, 'New metadata must be written with the applied state');
   }
 
   /**
@@ -487,6 +496,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     this.#flushes.flushed();
     this.#flushing = this.#applier.applied;
     const state = { applied: this.#flushing, truncated: this.#raft.truncated };
+    assert(state.truncated.index <= state.applied.index, 'Only flushed entries may be deleted');
     putApplyState(turn.batch, this.shardId, state);
     return true;
   }
@@ -539,6 +549,8 @@ export class Replica<Machine extends StateMachine = StateMachine> {
    */
   installed(last: EntryId, send: (shardId: ShardId, message: SentMessage) => void): void {
     assert(this.#isInstalling, () => `Shard ${this.shardId} is not installing a snapshot`);
+    assert(last.index === this.#raft.truncated.index, 'Raft must have accepted this snapshot');
+    assert(last.index > this.#applier.applied.index, 'A snapshot must advance the applied state');
     this.#isInstalling = false;
     const meta = must(this.#incoming, 'An installed snapshot must have metadata');
     this.#incoming = undefined;

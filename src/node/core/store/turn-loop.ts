@@ -7,6 +7,7 @@
 // Work for the next turn accumulates during the write, which provides both batching and
 // backpressure.
 
+import { assert } from '../../../lib/kernel/assert.ts';
 import { CorruptionError } from '../../../lib/kernel/corruption.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
@@ -192,6 +193,7 @@ export class TurnLoop {
 
   async #turn(submissions: Submission[]): Promise<void> {
     const { send, tookTurn, perform } = this.#options;
+    assert(this.#collected === undefined, 'Only one turn may run at a time');
     const collected = begin(this.#options.stored);
     this.#collected = collected;
     this.#collect(collected, submissions);
@@ -261,6 +263,8 @@ export class TurnLoop {
     const savepoint = batch.size;
     try {
       const takesPart = replica.collect(turn);
+      const isDurable = collected.survives === 'everything';
+      assert(isDurable || !own.some(needsCheckpoint), 'A change of a replica must be durable');
       for (const meta of reserved) reserve(meta);
       effects.push(...own);
       return takesPart;
@@ -295,6 +299,11 @@ function begin(stored: RecordReader): Collected {
 
 function isFull({ bytes, size }: OverlayBatch, limits: TurnLoopOptions['limits']): boolean {
   return bytes >= limits.turnBytesMax || size >= TURN_OPERATIONS_MAX;
+}
+
+/** The store acts on these effects in ways that a crash cannot undo. */
+function needsCheckpoint({ type }: Effect): boolean {
+  return type === 'split' || type === 'merged' || type === 'removed' || type === 'install';
 }
 
 function isForLog({ operations }: Submission): boolean {

@@ -272,6 +272,7 @@ export class LoggedEngine implements Engine {
 
   /** Never rejects. */
   #beginCheckpoint(): Promise<void> {
+    assert(this.#immutable === undefined, 'Only one checkpoint may run at a time');
     const immutable = this.#memtable;
     this.#immutable = immutable;
     this.#memtable = new WriteBuffer();
@@ -295,6 +296,9 @@ export class LoggedEngine implements Engine {
     const { last } = this.#log;
     const { from, lost } = this.#position;
     const position = { writes: this.#number, from: outgrown?.next ?? from, last, lost };
+    assert(position.writes >= this.#position.writes, 'A checkpoint must not lose writes');
+    assert(last >= this.#position.last, 'The database must never be ahead of the WAL');
+    assert(position.from >= from, 'A released WAL record must not be needed again');
     const entries = outgrown === undefined ? [] : operationsOf(outgrown.records);
     await this.#database.write([...immutable.operations(), ...entries, putPosition(position)]);
     this.#position = position;

@@ -2,6 +2,7 @@
 // only when its segment is about to be reused. By then Raft log truncation has usually removed most
 // of its entries.
 
+import { assert } from '../../../../lib/kernel/assert.ts';
 import { EMPTY, unshared } from '../../../../lib/kernel/bytes.ts';
 import { isLogKey } from '../keys.ts';
 import { DELETED } from '../merged-scan.ts';
@@ -75,6 +76,7 @@ export class RaftLayers {
   #layerOf(segment: number): SortedMap {
     const newest = this.#layers.at(-1);
     if (newest?.first === segment) return newest.records;
+    assert(newest === undefined || newest.first < segment, 'WAL segments must be applied in order');
     const records = new SortedMap();
     this.#layers.push({ first: segment, records });
     return records;
@@ -122,6 +124,7 @@ export class RaftLayers {
 
   /** Call after the database has stored the records of these layers. */
   drop({ count }: Outgrown): void {
+    assert(count < this.#layers.length, 'The newest WAL segment must not be released');
     this.#layers.splice(0, count);
   }
 }

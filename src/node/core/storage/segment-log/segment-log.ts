@@ -144,6 +144,8 @@ export class SegmentLog {
     if (segment === undefined || !this.#fits(segment, bytes)) {
       segment = await this.#begin(sequence, bytes);
     }
+    assert(segment.firstSequence <= sequence, 'A record must not precede its segment');
+    assert(this.#end + bytes <= segment.bytes, 'A record must fit in its preallocated file');
     const { salt, number } = segment;
     await this.#options.files.write(number, this.#end, encodeRecord(content, { salt, sequence }));
     this.#end += bytes;

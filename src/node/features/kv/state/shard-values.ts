@@ -7,6 +7,7 @@ import type {
   Lifetime,
   Precondition,
 } from '../../../../lib/api/kv/kv-types.ts';
+import { assert } from '../../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { ApplyBatch } from '../../../core/shard/model/state-machine.ts';
 import { dataKey, timerKey } from '../../../core/storage/keys.ts';
@@ -146,6 +147,7 @@ export class ShardValues {
   }
 
   put(key: Uint8Array, stored: StoredValue, current: ValueMetadata | undefined): void {
+    assert(stored.version <= this.#lastVersion, 'The version counter must cover each written key');
     this.listener?.onChange(key, this.#lastVersion);
     this.#store(key, stored, current);
     const { history } = this.#options;

@@ -10,7 +10,7 @@ import type { BatchEntry, BatchResult } from '../../../../lib/api/kv/kv-types.ts
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
 import type { Commit } from '../../../../lib/api/kv/reads.ts';
 import { checkedBatchResult, reusedStamp } from '../../../../lib/api/kv/reused-stamps.ts';
-import { must } from '../../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../../lib/kernel/assert.ts';
 import { compareBytes } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -154,6 +154,7 @@ export class BatchCoordinator implements Attempts<BatchResult> {
       progress.prepared.push(
         ...(await checkRanges(this.#context, { ...this.#batch, ...progress })),
       );
+    const entries = progress.prepared.length + writes.length;
     let own: readonly Placed[] = writes.map((write, position) => ({
       position,
       key: write.key,
@@ -169,6 +170,7 @@ export class BatchCoordinator implements Attempts<BatchResult> {
       await this.#context.prepares.visitAll(others, (group) => this.#prepare(group, progress));
       const { transaction, versionFloor } = progress;
       const prepared = progress.prepared.toSorted((a, b) => a.position - b.position);
+      assert(prepared.length + own.length === entries, 'A commit must cover its whole batch');
       const fields = { session, transaction, versionFloor, prepared };
       const result = await this.#decide({ type: 'commit', ...fields, writes: own.map(writeOf) });
       if (result.type !== 'keys-apart') return result;

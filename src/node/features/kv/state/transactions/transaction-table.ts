@@ -5,6 +5,7 @@
 
 import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
 import { RangeList } from '../../../../../lib/collections/range-list.ts';
+import { assert } from '../../../../../lib/kernel/assert.ts';
 import {
   compareBytes,
   earlierEnd,
@@ -165,6 +166,8 @@ export class TransactionTable {
       this.#ranges -= 1;
     }
     this.#locks.delete(transaction);
+    const indexed = this.#byKey.size + this.#ranges;
+    assert(this.#locks.size > 0 || indexed === 0, 'A lock must not outlive its transaction');
     this.#hasChanged = true;
     return locks;
   }

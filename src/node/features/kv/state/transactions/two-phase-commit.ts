@@ -11,6 +11,7 @@
 
 import { isUpdate } from '../../../../../lib/api/kv/batches.ts';
 import type { BatchedResult } from '../../../../../lib/api/kv/kv-types.ts';
+import { assert } from '../../../../../lib/kernel/assert.ts';
 import { type KeyRange, rangeCovers } from '../../../../../lib/kernel/bytes.ts';
 import { nativeRange } from '../../../../../lib/kernel/native-range.ts';
 import type { ApplyBatch } from '../../../../core/shard/model/state-machine.ts';
@@ -92,6 +93,7 @@ export class TwoPhaseCommit {
     if (applied) {
       values.raiseVersion(command.versionFloor);
       version = values.nextVersion();
+      assert(version > command.versionFloor, 'A commit must get a version above its floor');
       values.writeAll(found, version);
       table.addCommit({ transaction, version, keys: prepared.map(({ key }) => key) });
     }
@@ -130,6 +132,7 @@ export class TwoPhaseCommit {
     const outcome = { type: 'outcome', version } as const;
     if (version === NOT_COMMITTED && !this.#isFenced(transaction, batch)) {
       sessions.record(stampOf(transaction), encodeResult(outcome), batch);
+      assert(this.#isFenced(transaction, batch), 'An aborted transaction must never commit');
     }
     return outcome;
   }
