@@ -22,6 +22,8 @@ export interface SeedOutcome {
   /** Set if the run passed. */
   readonly report: SimulationReport | undefined;
   readonly failure: SeedFailure | undefined;
+  /** Only with a planted bug: the first assertion of a node that failed during the run. */
+  readonly assertion?: string | undefined;
 }
 
 /** An unhandled rejection, which is attributed to the running seed. */

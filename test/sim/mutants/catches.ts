@@ -10,12 +10,16 @@ const FAILURE_LENGTH = 110;
 export function describeCatches(catches: readonly Catch[]): string {
   const rows = catches.flatMap((caught) => {
     const { mutant, runs, seconds, detection } = caught;
+    const assertion = detection?.assertion;
     return [
       [mutant.name, detection?.seed ?? '-', runs, seconds.toFixed(1), mutant.text],
+      ...(assertion === undefined ? [] : [[' ', ' ', ' ', ' ', `assertion: ${assertion}`]]),
       [' ', ' ', ' ', ' ', verdictOf(caught)],
     ];
   });
-  return formatTable(HEADS, rows);
+  const asserted = catches.filter(({ detection }) => detection?.assertion !== undefined);
+  const total = `An assertion caught ${asserted.length} of ${catches.length} bugs first.`;
+  return `${formatTable(HEADS, rows)}\n\n${total}`;
 }
 
 function verdictOf({ detection, other }: Catch): string {

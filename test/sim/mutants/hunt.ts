@@ -21,12 +21,19 @@ export interface HuntsOptions {
   readonly onCatch: (caught: Catch) => void;
 }
 
+export interface Detection {
+  readonly seed: number;
+  readonly failure: SeedFailure;
+  /** The assertion of the product that caught the bug no later than the check, if one did. */
+  readonly assertion: string | undefined;
+}
+
 export interface Catch {
   readonly mutant: Mutant;
   readonly runs: number;
   readonly seconds: number;
   /** Undefined if the mutant survived. */
-  readonly detection: { readonly seed: number; readonly failure: SeedFailure } | undefined;
+  readonly detection: Detection | undefined;
   /** The first failure that is not the mutant's check. */
   readonly other: SeedFailure | undefined;
 }
@@ -83,14 +90,17 @@ export async function hunt(mutant: Mutant, { seeds, signal }: HuntOptions): Prom
       throw new Error(`Mutant ${mutant.name} cannot be planted`);
     }
     let runs = 0;
-    let detection: Catch['detection'];
+    let detection: Detection | undefined;
     let other: SeedFailure | undefined;
     for (const seed of seeds) {
       if (detection !== undefined || signal.aborted) break;
-      const { failure } = await runIn(hunter, seed);
+      const { failure, assertion } = await runIn(hunter, seed);
       runs += 1;
       if (failure === undefined) continue;
-      if (mutant.check.test(`${failure.kind}: ${failure.reason}`)) detection = { seed, failure };
+      // `must` and `assertSafeInteger` are not noted, because they always throw.
+      const thrown = /AssertionError: (.*)/.exec(failure.reason)?.[1];
+      const isCheck = mutant.check.test(`${failure.kind}: ${failure.reason}`);
+      if (isCheck) detection = { seed, failure, assertion: assertion ?? thrown };
       else other ??= failure;
       if (failure.kind === 'died') break;
     }

@@ -3,6 +3,7 @@
 import { flushCompileCache } from 'node:module';
 import { answerSeeds } from '../command-line/seed-process.ts';
 import { mutantNamed } from './mutants.ts';
+import { firstAssertion, startNoting } from './noted-assertions.ts';
 import { plant } from './planting.ts';
 
 const mutant = mutantNamed(process.argv[2]);
@@ -13,5 +14,9 @@ const { runTargetedScenario } = await import('./targeted-scenarios.ts');
 requirePlanted();
 // Node writes the cache on exit, but this process is killed. An edited source misses the cache.
 flushCompileCache();
-answerSeeds((seed) => outcomeOf(seed, () => runTargetedScenario(mutant.scenario, seed)));
+answerSeeds(async (seed) => {
+  startNoting(mutant.check);
+  const outcome = await outcomeOf(seed, () => runTargetedScenario(mutant.scenario, seed));
+  return { ...outcome, assertion: firstAssertion() };
+});
 process.send?.('planted');

@@ -4,12 +4,20 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { hunt, seedsToTry } from './hunt.ts';
-import { MUTANTS } from './mutants.ts';
+import { MUTANTS, mutantNamed } from './mutants.ts';
 import { readSeeds } from './seeds.ts';
 import { runTargetedScenario } from './targeted-scenarios.ts';
 
 const seeds = readSeeds();
 let control: Promise<unknown> = Promise.resolve();
+
+test('an assertion that catches a bug first is reported, and does not hide the check', async (context) => {
+  const mutant = mutantNamed('ack-before-sync');
+  assert.ok(mutant);
+  const { detection } = await hunt(mutant, { seeds: seedsToTry(mutant), signal: context.signal });
+  assert.equal(detection?.assertion, 'An acknowledgement must wait for the disk');
+  assert.equal(detection.failure.kind, 'unsafe');
+});
 
 describe('the simulator detects that', { concurrency: 2 }, () => {
   for (const mutant of MUTANTS) {

@@ -7,12 +7,18 @@ import { pathToFileURL } from 'node:url';
 import type { Edit } from './mutant.ts';
 
 export const SOURCE = join(import.meta.dirname, '../../../src');
+const NODE_URL = pathToFileURL(join(SOURCE, 'node/')).href;
+const NOTED_URL = new URL('./noted-assertions.ts', import.meta.url).href;
 
 /** Affects only modules that load after this call: see `requirePlanted`. */
 export function plant(edits: readonly Edit[]): { readonly requirePlanted: () => void } {
   const byUrl = Map.groupBy(edits, ({ file }) => pathToFileURL(join(SOURCE, file)).href);
   const missing = new Set(byUrl.keys());
   registerHooks({
+    resolve: (specifier, context, nextResolve) => {
+      const isNoted = specifier.endsWith('/assert.ts') && context.parentURL?.startsWith(NODE_URL);
+      return nextResolve(isNoted === true ? NOTED_URL : specifier, context);
+    },
     load: (url, context, nextLoad) => {
       const loaded = nextLoad(url, context);
       const wanted = byUrl.get(url);
