@@ -4,7 +4,7 @@
 // attempts of a write carry the same stamp, so the write is applied once (lesson 4).
 
 import { type Clock, sleep } from '../lib/kernel/clock.ts';
-import { MatrixError, type MatrixErrorOptions } from '../lib/kernel/errors.ts';
+import { hasCode, MatrixError, type MatrixErrorOptions } from '../lib/kernel/errors.ts';
 import { promised, unlessAborted } from '../lib/kernel/promised.ts';
 import type { Random } from '../lib/kernel/random.ts';
 import { type SessionStamp, WriteSession } from '../lib/kernel/write-session.ts';
@@ -205,7 +205,7 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     if (credentials === undefined) return response;
     const sent = stream.credentialsGeneration;
     return response.catch(async (error: unknown) => {
-      if (!(error instanceof MatrixError && error.code === 'UNAUTHENTICATED')) throw error;
+      if (!hasCode(error, 'UNAUTHENTICATED')) throw error;
       this.#reloaded ??= this.#reload(credentials, error);
       const generation = await this.#reloaded;
       if (stream.mayNeedNewHandshake) nodes.reconnect(stream);
@@ -276,7 +276,7 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     const { cause } = options;
     const reason = cause instanceof MatrixError ? cause.text : this.#context.nodes.failureReason;
     // A busy node looks the same from here as one that hangs, or waits for the shard's leader.
-    const hasTimedOut = cause instanceof MatrixError && cause.code === 'TIMEOUT';
+    const hasTimedOut = hasCode(cause, 'TIMEOUT');
     const hint = hasTimedOut ? '. The node or the shard is overloaded or unreachable' : '';
     const text = `No node completed the call in time: ${reason}${hint}`;
     return new MatrixError('TIMEOUT', text, options);

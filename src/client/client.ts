@@ -13,7 +13,7 @@ import type {
 } from '../lib/api/kv/kv-types.ts';
 import { RangeDeletion } from '../lib/api/kv/range-deletion.ts';
 import type { KeyRange } from '../lib/kernel/bytes.ts';
-import { invalid, MatrixError } from '../lib/kernel/errors.ts';
+import { hasCode, invalid } from '../lib/kernel/errors.ts';
 import { promised } from '../lib/kernel/promised.ts';
 import { Semaphore } from '../lib/kernel/semaphore.ts';
 import { SharedTimers } from '../lib/retry/shared-timers.ts';
@@ -216,7 +216,7 @@ export class Client implements AsyncDisposable {
       await this.#calls.send(placesRequest(toKeyRange({}), 1), options);
     } catch (error) {
       // The node has accepted the credentials of a user who may not read all keys.
-      if (!(error instanceof MatrixError && error.code === 'PERMISSION_DENIED')) throw error;
+      if (!hasCode(error, 'PERMISSION_DENIED')) throw error;
     }
   }
 

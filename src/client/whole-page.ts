@@ -3,7 +3,7 @@
 
 import type { ScanRequest, ScanResult } from '../lib/api/kv/kv-types.ts';
 import { sleep } from '../lib/kernel/clock.ts';
-import { MatrixError } from '../lib/kernel/errors.ts';
+import { hasCode } from '../lib/kernel/errors.ts';
 import type { CallOptions } from './item.ts';
 import { deadlineAfter } from './limits.ts';
 import { scanRequest } from './requests.ts';
@@ -27,7 +27,7 @@ export async function wholePage(
     try {
       page = await calls.send(scanRequest(scan), { ...options, timeoutMs: deadline - clock.now() });
     } catch (error) {
-      if (!(error instanceof MatrixError && error.code === 'TIMEOUT')) throw error;
+      if (!hasCode(error, 'TIMEOUT')) throw error;
     }
   }
   return page;

@@ -6,7 +6,7 @@ import { isKeyspaceShard } from '../lib/api/keyspace/keyspace-name.ts';
 import { versionFloorAt } from '../lib/api/kv/version-floor.ts';
 import { equalBytes } from '../lib/kernel/bytes.ts';
 import { startAfterLoss } from '../lib/kernel/cluster/incarnation.ts';
-import { MatrixError } from '../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../lib/kernel/errors.ts';
 import { NO_ID } from '../lib/kernel/ids.ts';
 import type { ShardMeta } from '../node/core/shard/model/shard-meta.ts';
 import { putTombstone, readMeta } from '../node/core/shard/shard-records.ts';
@@ -78,7 +78,7 @@ function checkOwner({ before, survivors }: Plan, ident: Ident | undefined): Iden
   if (ident === undefined || known === undefined || ident.clusterId !== before) {
     const names = survivors.map(({ node }) => node).join(', ');
     const text = `This data directory is not part of the plan, which covers ${names} in cluster ${before}`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(text);
   }
   if (ident.incarnation === known.incarnation) return ident;
   const text = `${ident.name} was started after its report was collected: collect the reports again and create a new plan`;

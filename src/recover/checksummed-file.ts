@@ -7,7 +7,7 @@
 import { crc32 } from 'node:zlib';
 import { toHex } from '../lib/kernel/bytes.ts';
 import { messageOf } from '../lib/kernel/error-text.ts';
-import { MatrixError } from '../lib/kernel/errors.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 import {
   isObject,
   type JsonObject,
@@ -58,10 +58,7 @@ export function decodeFile<Kind extends keyof Contents>(
     // The cast is safe because the checksum shows that `encodeFile` wrote this content.
     return fromJson(json['content']) as Contents[Kind];
   } catch (error) {
-    throw new MatrixError(
-      'INVALID_ARGUMENT',
-      `Cannot use ${file.name} as a ${kind}: ${messageOf(error)}`,
-    );
+    throw invalid(`Cannot use ${file.name} as a ${kind}: ${messageOf(error)}`);
   }
 }
 

@@ -2,7 +2,7 @@
 // completes an interrupted snapshot installation, as every start of the node does.
 
 import { CorruptionError } from '../lib/kernel/corruption.ts';
-import { MatrixError } from '../lib/kernel/errors.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../lib/kernel/ids.ts';
 import type { StateMachine } from '../node/core/shard/model/state-machine.ts';
 import { readMeta } from '../node/core/shard/shard-records.ts';
@@ -34,9 +34,7 @@ import { type SettledReplica, settle } from './settle.ts';
 /** Throws INVALID_ARGUMENT if no node has used the directory, or UNSUPPORTED if it is too new. */
 export async function collectReport(engine: Engine): Promise<NodeReport> {
   const ident = readIdent(engine);
-  if (ident === undefined) {
-    throw new MatrixError('INVALID_ARGUMENT', 'This data directory was never used by a node');
-  }
+  if (ident === undefined) throw invalid('This data directory was never used by a node');
   checkClusterVersion(ident);
   const replicas: ReplicaReport[] = [];
   const damaged: CorruptReplicaReport[] = [];

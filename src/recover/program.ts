@@ -11,7 +11,7 @@ import type { Output } from '../cli/output/terminal.ts';
 import { toHex } from '../lib/kernel/bytes.ts';
 import { SystemClock } from '../lib/kernel/clock.ts';
 import { messageOf, reasonOf } from '../lib/kernel/error-text.ts';
-import { MatrixError } from '../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../lib/kernel/observer.ts';
 import { counted } from '../lib/kernel/quantity.ts';
 import { generateBytes, SystemRandom } from '../lib/kernel/random.ts';
@@ -176,8 +176,7 @@ async function apply(
       `This permanently changes ${directory}. Type the new cluster id to confirm: `,
     );
     if (input?.trim() !== clusterId) {
-      const text = `Nothing was changed: type ${clusterId} to confirm, or pass --yes`;
-      throw new MatrixError('INVALID_ARGUMENT', text);
+      throw invalid(`Nothing was changed: type ${clusterId} to confirm, or pass --yes`);
     }
   }
   const result = await withEngine(directory, (engine) =>

@@ -3,7 +3,7 @@
 // group is therefore replicated immediately, and no member has to be added later.
 
 import { EMPTY, toMapKey } from '../lib/kernel/bytes.ts';
-import { MatrixError } from '../lib/kernel/errors.ts';
+import { invalid } from '../lib/kernel/errors.ts';
 import { type EntryId, PROPHET_SHARD } from '../lib/kernel/ids.ts';
 import type { Epoch, ShardMeta } from '../node/core/shard/model/shard-meta.ts';
 import type { ApplyBatch } from '../node/core/shard/model/state-machine.ts';
@@ -99,7 +99,7 @@ function checkMembers(
   const unlisted = wanted.find((name) => !reports.some(({ node }) => node === name));
   if (unlisted !== undefined || new Set(wanted).size !== wanted.length) {
     const text = `Cannot make ${wanted.join(', ')} the members of Prophet: list each node once, and only nodes that have a report`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(text);
   }
   return byName(wanted);
 }

@@ -2,14 +2,6 @@
 
 import { MatrixError } from '../kernel/errors.ts';
 
-export type BackupErrorReason =
-  | 'corrupt'
-  | 'missing'
-  | 'newer-format'
-  | 'key-required'
-  | 'wrong-key'
-  | 'not-encrypted';
-
 const CODES = {
   corrupt: 'PRECONDITION_FAILED',
   missing: 'NOT_FOUND',
@@ -20,7 +12,7 @@ const CODES = {
 } as const;
 
 export class BackupError extends MatrixError {
-  readonly reason: BackupErrorReason;
+  readonly reason: keyof typeof CODES;
   /** The name of the object, relative to the location. */
   readonly object: string;
 

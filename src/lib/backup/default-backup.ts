@@ -1,7 +1,7 @@
 // Chooses the backup to restore if the user names none. The newest of all is unsafe, because a
 // cluster that was recreated after a loss may have been backed up to the same location.
 
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid, MatrixError } from '../kernel/errors.ts';
 import { counted } from '../kernel/quantity.ts';
 import { asResult, BackupError } from './backup-error.ts';
 import { type BackupContext, notify } from './context.ts';
@@ -38,7 +38,7 @@ export async function defaultBackupName(
     candidates = newest.filter(({ clusterId }) => clusterId === preferred);
     if (candidates.length === 0 || hasSeveralClusters(candidates)) {
       const text = `${location} holds backups of several clusters: choose one with --backup. The newest of each: ${newest.map(describe).join(', ')}`;
-      throw new MatrixError('INVALID_ARGUMENT', text);
+      throw invalid(text);
     }
   }
   // An unreadable backup may be of that cluster, and an older one would lose data silently.

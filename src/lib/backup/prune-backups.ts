@@ -1,7 +1,7 @@
 // Deletes old or named backups. Manifests go first, so that an interrupted prune leaves only unused
 // chunks.
 
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid, MatrixError } from '../kernel/errors.ts';
 import type { BackupContext } from './context.ts';
 import { obsoleteSegments } from './continuous/obsolete-segments.ts';
 import { CHUNKS, chunkIdOf, MANIFESTS, manifestObject } from './format/object-names.ts';
@@ -109,7 +109,7 @@ async function checkRetention(options: PruneOptions): Promise<void> {
   }
   const { keep } = options;
   if (Number.isSafeInteger(keep) && keep >= 1) return;
-  throw new MatrixError('INVALID_ARGUMENT', `Cannot keep ${keep} backups: keep at least 1`);
+  throw invalid(`Cannot keep ${keep} backups: keep at least 1`);
 }
 
 /** A mistyped location must not be created by the lock. */

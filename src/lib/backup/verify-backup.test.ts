@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EMPTY, view } from '../kernel/bytes.ts';
-import { BackupError, type BackupErrorReason } from './backup-error.ts';
+import { BackupError } from './backup-error.ts';
 import { MANIFEST_BYTES_MAX } from './format/manifest.ts';
 import { listBackups } from './list-backups.ts';
 import { readBackupRange } from './read-backup-range.ts';
@@ -11,7 +11,7 @@ import { type BackupWorld, inWorld, KEY, keyAt, OTHER_KEY } from './testing/back
 import { verifyBackup } from './verify-backup.ts';
 
 interface Expected {
-  readonly reason?: BackupErrorReason;
+  readonly reason?: BackupError['reason'];
   /** The error names one of them. */
   readonly objects: readonly string[];
   readonly message?: RegExp;

@@ -216,3 +216,21 @@ export function readOneOf<Name extends string>(reader: ByteReader, names: readon
   if (name !== undefined) return name;
   throw new DecodeError(`Code ${code} stands for none of ${names.join(', ')}`);
 }
+
+/** The counterpart of `readList`. */
+export function writeList<Item>(
+  writer: ByteWriter,
+  items: readonly Item[],
+  writeItem: (writer: ByteWriter, item: Item) => void,
+): ByteWriter {
+  writer.u32(items.length);
+  for (const item of items) writeItem(writer, item);
+  return writer;
+}
+
+/** Throws DecodeError if `read` leaves bytes over. */
+export function readWhole<Value>(reader: ByteReader, read: (reader: ByteReader) => Value): Value {
+  const value = read(reader);
+  reader.end();
+  return value;
+}

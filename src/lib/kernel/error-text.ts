@@ -30,6 +30,13 @@ export function systemCodeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : '';
 }
 
+/** A `catch` handler that ignores the errors from Node that have one of these codes. */
+export function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
+  return (error) => {
+    if (!codes.includes(systemCodeOf(error))) throw error;
+  };
+}
+
 /** The start of a foreign response, such as a proxy's error page, as one printable line. */
 export function excerptOf(text: string): string {
   const line = text.replace(/[\s\p{Cc}]+/gu, ' ').trim();

@@ -161,6 +161,13 @@ export function inPart(error: MatrixError): MatrixError {
   return new MatrixError(code, text, { outcome: 'unknown', retry, cause: error });
 }
 
+export function hasCode<Code extends ErrorCode>(
+  error: unknown,
+  code: Code,
+): error is MatrixError & { readonly code: Code } {
+  return error instanceof MatrixError && error.code === code;
+}
+
 export function isErrorCode(text: string): text is ErrorCode {
   return (ERROR_CODES as readonly string[]).includes(text);
 }

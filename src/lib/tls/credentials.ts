@@ -13,7 +13,7 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import { parseTime } from '../kernel/clock.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid } from '../kernel/errors.ts';
 import { peerProblem } from './certificate-problems.ts';
 import type { TlsFiles } from './directory.ts';
 import { checkNodeIdentity } from './identity.ts';
@@ -179,5 +179,5 @@ function pipeEnd(other: () => Duplex): Duplex {
 }
 
 function reject(text: string): never {
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(text);
 }

@@ -1,7 +1,7 @@
 // The bodies of the requests and responses under /v1/keyspaces. Lists follow their length, so that
 // a truncated body is never mistaken for a shorter one.
 
-import { ByteReader, ByteWriter, readList } from '../../kernel/byte-codec.ts';
+import { ByteReader, ByteWriter, readList, readWhole, writeList } from '../../kernel/byte-codec.ts';
 import { view } from '../../kernel/bytes.ts';
 import { type JsonObject, numberIn, objectsIn, stringIn } from '../../kernel/json-reader.ts';
 import { checked, listOf } from '../../kernel/json-shape.ts';
@@ -63,10 +63,7 @@ export function encodeKeyspaceLeases(leases: readonly KeyspaceLease[]): Uint8Arr
 }
 
 export function decodeKeyspaceLeases(bytes: Uint8Array): readonly KeyspaceLease[] {
-  const reader = new ByteReader(bytes);
-  const leases = readList(reader, readLease);
-  reader.end();
-  return leases;
+  return readWhole(new ByteReader(bytes), (reader) => readList(reader, readLease));
 }
 
 export function encodeKeyspaceContent({ leases, keys }: KeyspaceContent): Uint8Array {
@@ -93,9 +90,9 @@ function sizeOfKeys(keys: readonly KeyspaceKey[]): number {
 }
 
 function writeLeases(writer: ByteWriter, leases: readonly KeyspaceLease[]): ByteWriter {
-  writer.u32(leases.length);
-  for (const { id, ttlSeconds } of leases) writeLeaseId(writer, id).u64(ttlSeconds);
-  return writer;
+  return writeList(writer, leases, (to, { id, ttlSeconds }) =>
+    writeLeaseId(to, id).u64(ttlSeconds),
+  );
 }
 
 function writeKeys(writer: ByteWriter, keys: readonly KeyspaceKey[]): ByteWriter {

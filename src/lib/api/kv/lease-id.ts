@@ -1,7 +1,7 @@
 // The identity of a lease, and the text by which clients refer to it.
 
 import { concatBytes, equalBytes, view } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid } from '../../kernel/errors.ts';
 import { generateBytes, type Random } from '../../kernel/random.ts';
 import { KEY_BYTES_MAX } from './kv-limits.ts';
 
@@ -27,7 +27,7 @@ export function parseLeaseId(text: string): LeaseId {
   const id = { name: Buffer.from(name, 'base64url'), version: Number(digits) };
   const isValid = Number.isSafeInteger(id.version) && id.name.length <= KEY_BYTES_MAX;
   if (isValid && formatLeaseId(id) === text) return id;
-  throw new MatrixError('INVALID_ARGUMENT', 'Lease id is malformed: use the id of the grant');
+  throw invalid('Lease id is malformed: use the id of the grant');
 }
 
 /**

@@ -2,7 +2,7 @@
 // does not apply, because it would otherwise change more than the caller asked for. Rejecting every
 // unknown field is not possible, because applications pass their own objects.
 
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid } from '../../kernel/errors.ts';
 
 /** Named after the option of the client library, where it has one. */
 export type Restriction = keyof typeof RESTRICTIONS;
@@ -97,7 +97,7 @@ export function rejectIgnoredRestrictions(fields: object, call: WriteCall): void
       const isApplied = call.applies.includes(option) && values[option] !== undefined;
       if (isApplied) continue;
       const text = `${call.name} does not support ${JSON.stringify(name)}: ${call.rejects[restriction]}`;
-      throw new MatrixError('INVALID_ARGUMENT', text);
+      throw invalid(text);
     }
   }
 }

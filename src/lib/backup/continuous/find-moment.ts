@@ -3,7 +3,7 @@
 import { comparePositions, positionAfter } from '../../api/keyspace/change-service.ts';
 import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../kernel/errors.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import { keyMismatch } from '../format/manifest.ts';
@@ -52,7 +52,7 @@ export async function findMoment(context: BackupContext, query: MomentQuery): Pr
   const origins = usable.map(({ backup }) => backup);
   if (hasSeveralClusters(origins)) {
     const text = `${context.store.location} has changes of keyspace ${keyspace} from several clusters: choose the backup to start from with --backup`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(text);
   }
   // Otherwise a segment would be reported as corrupt.
   const mismatch = origins.map((backup) => keyMismatch(backup, context.key)).findLast(Boolean);

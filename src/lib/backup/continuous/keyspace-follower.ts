@@ -4,7 +4,7 @@
 
 import type { ChangeService, KeyspaceHead } from '../../api/keyspace/change-service.ts';
 import { sleep } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { hasCode } from '../../kernel/errors.ts';
 import { asResult, BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
 import type { Mark } from '../format/manifest-scope.ts';
@@ -207,7 +207,7 @@ export class KeyspaceFollower {
       const page = await this.#context.changes.read({ name: this.#name, from, lastRevision }, call);
       if (isContinuous(page.keys, { from, to: page.next })) return void writer.addPage(page);
     } catch (error) {
-      if (!(error instanceof MatrixError) || error.code !== 'HISTORY_GONE') throw error;
+      if (!hasCode(error, 'HISTORY_GONE')) throw error;
     }
     return `revision ${from.revision} was compacted, or the keyspace was restored`;
   }

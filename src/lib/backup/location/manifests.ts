@@ -1,6 +1,6 @@
 // Finds and reads the manifests of a location.
 
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../kernel/errors.ts';
 import { BackupError, withAdvice } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import {
@@ -49,8 +49,7 @@ export async function openBackup(choice: BackupChoice): Promise<Manifest> {
   const name = choice.name ?? (await listBackupNames(choice)).at(-1);
   if (name === undefined) throw new MatrixError('NOT_FOUND', `${location} has no backups`);
   if (!isBackupName(name)) {
-    const text = `${JSON.stringify(name)} is not a backup name: see \`mkv backup list\``;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(`${JSON.stringify(name)} is not a backup name: see \`mkv backup list\``);
   }
   return readManifest(choice, name).catch((error: unknown) => {
     if (!(error instanceof BackupError)) throw error;
@@ -65,7 +64,7 @@ export async function openBackup(choice: BackupChoice): Promise<Manifest> {
 export function requireWholeCluster({ name, onlyKeyspaces }: BackupSummary): void {
   if (onlyKeyspaces === undefined) return;
   const text = `Backup ${name} holds only keyspaces: restore one with --keyspace, or choose another backup with --backup`;
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(text);
 }
 
 function readBytes(storage: Storage, name: string): Promise<Uint8Array> {

@@ -1,7 +1,7 @@
 // Reads and writes single objects, with the checks that the storage cannot be trusted to make.
 
 import { equalBytes } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { hasCode } from '../../kernel/errors.ts';
 import { formatSize } from '../../kernel/quantity.ts';
 import { corruptObject, missingObject } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
@@ -14,7 +14,7 @@ export async function readObject(
   { object, bytesMax }: { readonly object: string; readonly bytesMax: number },
 ): Promise<Uint8Array> {
   const bytes = await store.get(object, bytesMax, signal).catch((error: unknown) => {
-    if (!(error instanceof MatrixError) || error.code !== 'TOO_LARGE') throw error;
+    if (!hasCode(error, 'TOO_LARGE')) throw error;
     throw corruptObject(object, `it is larger than ${formatSize(bytesMax)}`);
   });
   if (bytes === undefined) throw missingObject(object);

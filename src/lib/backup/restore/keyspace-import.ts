@@ -1,7 +1,7 @@
 // The steps that bring one keyspace of a backup into a cluster. Each may be repeated. The chunks
 // are loaded in order, so the numbers of leases and keys show where an interrupted restore resumes.
 
-import { batchesOf } from '../../api/keyspace/batches.ts';
+import { loadBatchesOf } from '../../api/keyspace/batches.ts';
 import {
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
@@ -166,19 +166,12 @@ export async function load(
   context: ImportContext,
   { job, content }: { readonly job: Import; readonly content: KeyspaceContent },
 ): Promise<void> {
-  const send = (batch: KeyspaceContent): Promise<void> =>
-    callWithRetries(context, {
-      action: `load keyspace ${job.name}`,
-      call: (call) =>
-        context.keyspaces.load({ name: job.name, source: sourceOf(job), ...batch }, call),
-    });
   const limits = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: KEYSPACE_LOAD_BYTES_MAX };
-  for (const leases of batchesOf(content.leases, limits, () => 0)) await send({ leases, keys: [] });
-  for (const keys of batchesOf(
-    content.keys,
-    limits,
-    ({ key, value }) => key.length + value.length,
-  )) {
-    await send({ leases: [], keys });
+  for (const batch of loadBatchesOf(content, limits)) {
+    const request = { name: job.name, source: sourceOf(job), ...batch };
+    await callWithRetries(context, {
+      action: `load keyspace ${job.name}`,
+      call: (call) => context.keyspaces.load(request, call),
+    });
   }
 }

@@ -9,7 +9,7 @@ import { LOAD_BYTES_MAX, type RestoreService } from '../api/restore-service.ts';
 import type { Advance, BackupContext } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';
 import { EntryCursor } from '../format/entry-cursor.ts';
-import type { Manifest } from '../format/manifest.ts';
+import { entriesOf, type Manifest } from '../format/manifest.ts';
 import { readChunk } from '../location/chunks.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
@@ -50,7 +50,7 @@ export async function loadChunks(
 export function compareCounts(load: Load): Promise<void> {
   const tasks = { items: load.manifest.shards, tasksMax: TASKS_MAX, signal: load.signal };
   return forEachConcurrently(tasks, async (shard, signal) => {
-    const expected = shard.chunks.reduce((sum, { keys }) => sum + keys, 0);
+    const expected = entriesOf(shard.chunks);
     const actual = await countKeys({ ...load, signal }, shard);
     if (actual === expected) return;
     const text = `The cluster has ${actual} keys in the range that starts at ${describeKey(shard.start)}, but the backup has ${expected}. The cluster stays closed to clients: run the restore again`;

@@ -1,7 +1,7 @@
 // The text by which a keyspace remembers what it was restored from. It makes a restore resumable,
 // and lets a repeated command see that the restore is complete.
 
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid } from '../../kernel/errors.ts';
 import type { BackupSummary } from '../format/manifest.ts';
 
 const SOURCE = /^keyspace \S+ of backup (\S+) \(\w+\)(?: at revision (\d+))? for (\S+)$/;
@@ -34,6 +34,5 @@ export function choiceIn(source: string, restoreId: string): Choice | undefined 
 
 export function checkRestoreId(id: string): void {
   if (/^[!-~]{1,64}$/.test(id)) return;
-  const text = 'The id of a restore must have 1 to 64 printable ASCII characters, and no space';
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid('The id of a restore must have 1 to 64 printable ASCII characters, and no space');
 }

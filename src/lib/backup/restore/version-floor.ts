@@ -3,7 +3,7 @@
 
 import { versionFloorAt } from '../../api/kv/version-floor.ts';
 import { formatTime } from '../../kernel/clock.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid, MatrixError } from '../../kernel/errors.ts';
 import type { Manifest } from '../format/manifest.ts';
 
 export function chooseVersionFloor(
@@ -20,7 +20,7 @@ export function chooseVersionFloor(
   }
   if (versionsAbove < highest) {
     const text = `--versions-above must be at least ${highest}, the highest version in the backup`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(text);
   }
   return Number.isSafeInteger(timeFloor) ? Math.max(timeFloor, versionsAbove) : versionsAbove;
 }

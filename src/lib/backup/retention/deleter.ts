@@ -2,7 +2,7 @@
 // objects are then deleted without it, one at a time, and each after a check that no backup has
 // begun. A backup needs space for its own lock too, and finally checks that its chunks exist.
 
-import { MatrixError } from '../../kernel/errors.ts';
+import { hasCode, MatrixError } from '../../kernel/errors.ts';
 import type { BackupContext } from '../context.ts';
 import { LocationLock, type LockSurvey } from '../location/lock.ts';
 import { listBackupNames } from '../location/manifests.ts';
@@ -31,7 +31,7 @@ export class Deleter {
       this.#isFull = false;
       return survey;
     } catch (error) {
-      if (!(error instanceof MatrixError) || error.code !== 'DISK_FULL') throw error;
+      if (!hasCode(error, 'DISK_FULL')) throw error;
       this.#isFull = true;
       return await this.lock.survey(this.#context.clock.wallNow());
     }

@@ -4,7 +4,8 @@
 import { constants } from 'node:fs';
 import { chmod, mkdir, open, readdir, rename, rm, stat, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
-import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
+import { ignoring, systemCodeOf } from '../../kernel/error-text.ts';
+import { type ErrorCode, invalid, MatrixError } from '../../kernel/errors.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { ObjectStore, StoredObject } from '../api/object-store.ts';
 import { newTemporaryObject } from '../format/object-names.ts';
@@ -82,7 +83,7 @@ export class DirectoryStore implements ObjectStore {
         await file.close();
       }
     } catch (error) {
-      if (codeOf(error) === 'ENOENT') return undefined;
+      if (systemCodeOf(error) === 'ENOENT') return undefined;
       throw translate(error, `read ${path}`);
     }
   }
@@ -116,7 +117,7 @@ export class DirectoryStore implements ObjectStore {
       // Otherwise a crash could bring back a manifest whose chunks are gone.
       await syncDirectory(dirname(path));
     } catch (error) {
-      if (codeOf(error) !== 'ENOENT') throw translate(error, `delete ${path}`);
+      if (systemCodeOf(error) !== 'ENOENT') throw translate(error, `delete ${path}`);
     }
   }
 
@@ -124,7 +125,7 @@ export class DirectoryStore implements ObjectStore {
 
   #pathOf(name: string): string {
     if (isObjectName(name)) return join(this.location, name);
-    throw new MatrixError('INVALID_ARGUMENT', `${JSON.stringify(name)} is not an object name`);
+    throw invalid(`${JSON.stringify(name)} is not an object name`);
   }
 
   /** Concurrent writes share one promise, so that none returns before its directory is durable. */
@@ -167,21 +168,10 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error ? String(error.code) : '';
-}
-
-function ignoring(...codes: readonly string[]): (error: unknown) => undefined {
-  return (error) => {
-    if (codes.includes(codeOf(error))) return undefined;
-    throw error;
-  };
-}
-
 function translate(error: unknown, action: string): MatrixError {
   if (error instanceof MatrixError) return error;
   const { text } = MatrixError.from(error);
-  const [code, problem] = PROBLEMS[codeOf(error)] ?? ['UNAVAILABLE'];
+  const [code, problem] = PROBLEMS[systemCodeOf(error)] ?? ['UNAVAILABLE'];
   const reason = problem === undefined ? text : `${problem} (${text})`;
   return new MatrixError(code, `Cannot ${action}: ${reason}`, { cause: error });
 }

@@ -1,7 +1,7 @@
 // Decodes and validates Prophet's membership. It is copied because it outlives its frame.
 
 import { MEMBERS_MAX, type Membership } from '../../kernel/cluster/membership.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { invalid } from '../../kernel/errors.ts';
 import type { Membership as WireMembership } from '../gen/matrixkv/v1/peer_pb.ts';
 import { checkedId } from './shard-codec.ts';
 
@@ -18,7 +18,7 @@ export function fromMembership(wire: WireMembership | undefined): Membership | u
     ...wire.members.map(({ nonce }) => nonce),
   ];
   if (all.length > LISTED_MAX || fields.some(({ length }) => length > FIELD_LENGTH_MAX)) {
-    throw new MatrixError('INVALID_ARGUMENT', "Prophet's membership is too large");
+    throw invalid("Prophet's membership is too large");
   }
   return {
     revision: checkedId(wire.revision, 'revision'),
