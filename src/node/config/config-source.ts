@@ -3,14 +3,14 @@
 
 import { parseArgs } from 'node:util';
 import { readHostPort } from '../../lib/kernel/cluster/node-names.ts';
-import { MatrixError } from '../../lib/kernel/errors.ts';
+import { invalid } from '../../lib/kernel/errors.ts';
 import { formatSize, type HostPort, parseDuration, parseSize } from '../../lib/kernel/quantity.ts';
 import { OPTIONS, type Option, type OptionName } from './config-options.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
 export function reject(text: string): never {
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(text);
 }
 
 /** The raw option values. Each reader validates a value and throws if it is invalid. */

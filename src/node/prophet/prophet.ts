@@ -8,8 +8,7 @@
 
 import { versionOfChange } from '../../lib/auth/change-version.ts';
 import { checkChange } from '../../lib/auth/policy-limits.ts';
-import type { Clock, Timer } from '../../lib/kernel/clock.ts';
-import { every } from '../../lib/kernel/clock.ts';
+import { type Clock, every, type Timer } from '../../lib/kernel/clock.ts';
 import { descendsFrom } from '../../lib/kernel/cluster/cluster-lineage.ts';
 import {
   AUTH_VERSION,
@@ -17,9 +16,8 @@ import {
   reportedVersion,
 } from '../../lib/kernel/cluster/cluster-version.ts';
 import { resolveMembers } from '../../lib/kernel/cluster/membership.ts';
-import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
-import type { ReplicaId, StoreId } from '../../lib/kernel/ids.ts';
-import { NO_ID } from '../../lib/kernel/ids.ts';
+import { hasCode, invalid, MatrixError } from '../../lib/kernel/errors.ts';
+import { NO_ID, type ReplicaId, type StoreId } from '../../lib/kernel/ids.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 import type { CatalogLeader } from './catalog/catalog-leader.ts';
 import { checkSplit } from './cluster-limits.ts';
@@ -31,14 +29,12 @@ import { Leadership } from './leadership.ts';
 import type { LocalMember, MemberGroup } from './members/local-member.ts';
 import { rejected } from './members/member-changes.ts';
 import { countMissingReplicas } from './missing-replicas.ts';
-import type { ProphetConfig } from './prophet-config.ts';
-import { LIMITS } from './prophet-config.ts';
+import { LIMITS, type ProphetConfig } from './prophet-config.ts';
 import type * as protocol from './protocol.ts';
 import type { RecoveryDecision } from './protocol.ts';
 import { checkSafety } from './safety.ts';
 import { checkIdentity, type ProphetState } from './state/command-checks.ts';
-import type { Command } from './state/commands.ts';
-import { decodeResult, encodeCommand } from './state/commands.ts';
+import { type Command, decodeResult, encodeCommand } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
 import type { StoreRecord } from './state/records.ts';
 import { checkSuccession } from './state/succession.ts';
@@ -130,7 +126,7 @@ export class Prophet {
       await this.drain({ storeId, cancel: true }, deadline);
     } catch (error) {
       // The store was removed in the meantime. The registration reports that.
-      if (!(error instanceof MatrixError) || error.code !== 'PRECONDITION_FAILED') throw error;
+      if (!hasCode(error, 'PRECONDITION_FAILED')) throw error;
     }
   }
 

@@ -5,7 +5,7 @@
 import { AccessControl } from '../../lib/auth/access-control.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { ClusterFacts } from '../../lib/kernel/cluster/membership.ts';
-import { MatrixError } from '../../lib/kernel/errors.ts';
+import { hasCode } from '../../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../lib/kernel/ids.ts';
 import { fork } from '../../lib/kernel/random.ts';
 import { Router } from '../core/routing/router.ts';
@@ -292,7 +292,7 @@ export class CoreNode {
 
   /** A Prophet member outlives its store, because losing it too would endanger the quorum. */
   #storeEnded(error: unknown): void {
-    const isRemoved = error instanceof MatrixError && error.code === 'STORE_REMOVED';
+    const isRemoved = hasCode(error, 'STORE_REMOVED');
     if (!isRemoved || this.prophetRole === undefined) {
       this.fatal(error);
       return;
@@ -309,8 +309,7 @@ export class CoreNode {
   protected fatal(error: unknown): void {
     if (this.#isStopped) return;
     const { onFatal } = this.#ports;
-    const isLeftBehind = error instanceof MatrixError && error.code === 'LEFT_BEHIND';
-    if (isLeftBehind) void this.identity.withdraw().then(() => onFatal(error));
+    if (hasCode(error, 'LEFT_BEHIND')) void this.identity.withdraw().then(() => onFatal(error));
     else onFatal(error);
   }
 

@@ -3,7 +3,7 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DiskSpace } from '../../lib/kernel/cluster/disk-level.ts';
-import { MatrixError } from '../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
 import type { Random } from '../../lib/kernel/random.ts';
 import type { Config } from '../config/config.ts';
 import type { Engine } from '../core/storage/engine.ts';
@@ -58,8 +58,7 @@ export async function checkVolume({ dataDirectory, requiresVolume }: Config): Pr
   if (!requiresVolume || (await stat(join(dataDirectory, 'db')).catch(() => false))) return;
   const storage = await describeEphemeralStorage(dataDirectory);
   if (storage === '') return;
-  throw new MatrixError(
-    'INVALID_ARGUMENT',
+  throw invalid(
     `Data directory ${dataDirectory} is on ${storage}, which --require-volume rejects because a new container would lose the data: mount a persistent volume there`,
   );
 }

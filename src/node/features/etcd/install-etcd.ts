@@ -6,7 +6,7 @@ import { DEFAULT_KEYSPACE } from '../../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
 import type { WaitLimit } from '../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode } from '../../../lib/kernel/errors.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { KeyspaceReport } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { Router } from '../../core/routing/router.ts';
@@ -148,7 +148,7 @@ function creatingDefault(
     // Without the call's signal, because other calls wait for it too.
     const { deadline } = stepOf(call, clock);
     creation ??= keyspaces.create({ name: DEFAULT_KEYSPACE }, { deadline }).catch((error) => {
-      if (error instanceof MatrixError && error.code === 'PRECONDITION_FAILED') return;
+      if (hasCode(error, 'PRECONDITION_FAILED')) return;
       creation = undefined;
       throw error;
     });

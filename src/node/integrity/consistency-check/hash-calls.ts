@@ -1,6 +1,5 @@
 // The client and the handler of the RPC that fetches a replica's hash from another store.
 
-import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { StoreId } from '../../../lib/kernel/ids.ts';
 import {
@@ -12,21 +11,14 @@ import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { PeerResponseBody } from '../../../lib/wire/protobuf/peer-messages.ts';
 import type { ReplicaAtIndex, ReplicaHashes } from '../../core/store/hashes/hash-checks.ts';
 import type { HashResult } from '../../core/store/hashes/state-hashes.ts';
-import type { Transport } from '../../core/transport/transport.ts';
-import type { AddressBook } from '../../prophet/client/address-book.ts';
+import type { PeerAccess } from '../../prophet/client/address-book.ts';
 
 /** Rejects with a MatrixError if the call to the store fails. */
 export type HashCaller = (storeId: StoreId, request: ReplicaAtIndex) => Promise<HashResult>;
 
-export interface HashCallerOptions {
-  readonly clock: Clock;
-  readonly transport: Pick<Transport, 'call'>;
-  readonly addressBook: AddressBook;
-}
-
 const CALL_TIMEOUT_MS = 1000;
 
-export function createHashCaller({ clock, transport, addressBook }: HashCallerOptions): HashCaller {
+export function createHashCaller({ clock, transport, addressBook }: PeerAccess): HashCaller {
   return async (storeId, replica) => {
     const address = addressBook.addressOf(storeId);
     if (address === undefined) {

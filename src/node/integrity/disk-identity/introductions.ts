@@ -3,17 +3,13 @@
 // other members on its own disk. This detects an outdated data directory, such as one restored from
 // a VM snapshot, even if Prophet has no leader (ADR 0008).
 
-import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
+import { sleep } from '../../../lib/kernel/clock.ts';
 import { copiedStore, type Start } from '../../../lib/kernel/cluster/incarnation.ts';
-import type { Transport } from '../../core/transport/transport.ts';
-import type { AddressBook } from '../../prophet/client/address-book.ts';
+import type { PeerAccess } from '../../prophet/client/address-book.ts';
 import { introduce } from './member-history.ts';
 import type { OwnIdentity } from './own-identity.ts';
 
-export interface IntroductionsOptions {
-  readonly clock: Clock;
-  readonly transport: Pick<Transport, 'call'>;
-  readonly addressBook: AddressBook;
+export interface IntroductionsOptions extends PeerAccess {
   readonly identity: Pick<OwnIdentity, 'nonce' | 'start' | 'withdraw'>;
   /** This node's own name. */
   readonly name: string;

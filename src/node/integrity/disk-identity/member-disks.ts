@@ -9,7 +9,7 @@ import { ByteWriter } from '../../../lib/kernel/byte-codec.ts';
 import { equalBytes } from '../../../lib/kernel/bytes.ts';
 import { continuesFrom } from '../../../lib/kernel/cluster/incarnation.ts';
 import { reasonOf } from '../../../lib/kernel/error-text.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import { PROPHET_SHARD } from '../../../lib/kernel/ids.ts';
 import type {
   PeerRequest,
@@ -154,9 +154,7 @@ async function respondToProbe(
   if (memberName !== '') {
     const isValid = memberNonce.length > 0 && memberNonce.length <= NONCE_BYTES_MAX;
     const member = addressBook.memberNamed(memberName);
-    if (!isValid || member === undefined) {
-      throw new MatrixError('INVALID_ARGUMENT', 'The caller is not a Prophet member');
-    }
+    if (!isValid || member === undefined) throw invalid('The caller is not a Prophet member');
     const start = { incarnation, earlier: earlierIncarnations };
     const nonce = Uint8Array.from(memberNonce);
     const isAtOwnAddress = member.address === from.address;

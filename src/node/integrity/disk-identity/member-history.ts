@@ -5,7 +5,7 @@
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { reportedVersion } from '../../../lib/kernel/cluster/cluster-version.ts';
 import type { Start } from '../../../lib/kernel/cluster/incarnation.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode } from '../../../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../../lib/kernel/ids.ts';
 import type { ProbeReplicaResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
@@ -96,7 +96,7 @@ async function probe(
     const { response } = await transport.call(address, request, { toStoreId: NO_ID, deadline });
     return response.case === 'probeReplica' ? response.value : undefined;
   } catch (error) {
-    const isLeftBehind = error instanceof MatrixError && error.code === 'LEFT_BEHIND';
+    const isLeftBehind = hasCode(error, 'LEFT_BEHIND');
     return isLeftBehind ? { hasHistory: true, hasOtherDisk: false, isLeftBehind } : undefined;
   }
 }

@@ -10,24 +10,20 @@
 // that disk in Prophet's log (ADR 0008).
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
-import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
+import { sleep } from '../../../lib/kernel/clock.ts';
 import type { Member } from '../../../lib/kernel/cluster/membership.ts';
 import { DiskFaultError } from '../../../lib/kernel/cluster/node-exit-codes.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import type { Store } from '../../core/store/store.ts';
-import type { Transport } from '../../core/transport/transport.ts';
-import type { AddressBook } from '../../prophet/client/address-book.ts';
+import type { AddressBook, PeerAccess } from '../../prophet/client/address-book.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { askHistory, type History, introduce } from './member-history.ts';
 import type { OwnIdentity } from './own-identity.ts';
 
-export interface ProphetStartOptions {
-  readonly clock: Clock;
+export interface ProphetStartOptions extends PeerAccess {
   readonly observer: Observer;
-  readonly addressBook: AddressBook;
-  readonly transport: Pick<Transport, 'call'>;
   readonly prophet: Pick<ProphetService, 'probeMember'>;
   readonly name: string;
   readonly identity: Pick<OwnIdentity, 'nonce' | 'start'>;

@@ -3,7 +3,7 @@
 // never deleted.
 
 import { ByteWriter } from '../../../lib/kernel/byte-codec.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
 import { checksummedRecord, readRecord } from '../../core/storage/checksum.ts';
 import type { Engine, WriteOperation } from '../../core/storage/engine.ts';
 import { recoveryKey } from '../../core/storage/keys.ts';
@@ -54,7 +54,7 @@ export function checkProphetMembers(
   const text =
     `Since the cluster was recovered, Prophet's members are ${known}, not ${given}: ` +
     'list exactly these members in --initial-prophet on all nodes';
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(text);
 }
 
 export function putRecovery({ decision, before, summary }: RecoveryRecord): WriteOperation {

@@ -2,6 +2,7 @@
 // LevelDB can neither delete nor compact on a full disk (lesson 16).
 
 import { open, rm, stat } from 'node:fs/promises';
+import { ignoring } from '../../../lib/kernel/error-text.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Ballast } from './disk-watch.ts';
 
@@ -22,12 +23,7 @@ export class BallastFile implements Ballast {
   }
 
   async size(): Promise<number> {
-    try {
-      return (await stat(this.#path)).size;
-    } catch (error) {
-      if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return 0;
-      throw error;
-    }
+    return (await stat(this.#path).catch(ignoring('ENOENT')))?.size ?? 0;
   }
 
   async grow(bytes: number): Promise<void> {

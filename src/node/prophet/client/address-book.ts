@@ -4,6 +4,7 @@
 // checks which node responds (lesson 12).
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../lib/kernel/clock.ts';
 import {
   foundersOf,
   type Member,
@@ -15,7 +16,15 @@ import {
 } from '../../../lib/kernel/cluster/membership.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../../lib/kernel/ids.ts';
+import type { Transport } from '../../core/transport/transport.ts';
 import type { StoreDescriptor } from '../protocol.ts';
+
+/** What a node needs to call another one. */
+export interface PeerAccess {
+  readonly clock: Clock;
+  readonly transport: Pick<Transport, 'call'>;
+  readonly addressBook: AddressBook;
+}
 
 /** The maximum number of stores that Prophet can register. */
 const STORES_MAX = 10_000;

@@ -3,7 +3,7 @@
 import type { Permission, Policy, Role, User } from '../../../lib/auth/policy.ts';
 import type { PolicyChange } from '../../../lib/auth/policy-service.ts';
 import { unreachable } from '../../../lib/kernel/assert.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
 import type * as wire from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { ChangePolicyRequest, ReadPolicyResponse } from '../protocol.ts';
 
@@ -73,7 +73,7 @@ function fromChange(change: wire.ChangePolicyRequest['change']): PolicyChange {
       return { type: 'merge', roles, users, tokens };
     }
     case undefined:
-      throw new MatrixError('INVALID_ARGUMENT', 'Unknown policy change');
+      throw invalid('Unknown policy change');
   }
 }
 
@@ -90,7 +90,7 @@ function fromPermission({ type, prefix, name }: wire.Permission): Permission {
   if (type === 'read' || type === 'write') return { type, prefix: Uint8Array.from(prefix) };
   if (type === 'keyspace') return { type, name };
   if (type === 'monitor' || type === 'admin') return { type };
-  throw new MatrixError('INVALID_ARGUMENT', `Unknown permission ${type.slice(0, 64)}`);
+  throw invalid(`Unknown permission ${type.slice(0, 64)}`);
 }
 
 function toUser({ name, roles }: User): wire.UserInit {

@@ -5,22 +5,17 @@
 // Invariant: the terms of the returned responses never decrease. Responses from a stale leader are
 // dropped.
 
-import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Attempt } from '../../../lib/retry/attempt.ts';
 import { Retry, type RetryLimits } from '../../../lib/retry/retry.ts';
 import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
-import type { Transport } from '../../core/transport/transport.ts';
-import type { AddressBook } from './address-book.ts';
+import type { PeerAccess } from './address-book.ts';
 import { type ProphetCall, type ProphetService, serviceThrough } from './prophet-calls.ts';
 
-export interface ProphetClientOptions {
-  readonly clock: Clock;
+export interface ProphetClientOptions extends PeerAccess {
   readonly random: Random;
-  readonly transport: Pick<Transport, 'call'>;
-  readonly addressBook: AddressBook;
   /** The local Prophet member, if this node has that role. */
   readonly local?: { readonly name: string; readonly prophet: ProphetService };
 }

@@ -3,35 +3,35 @@
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { reportedVersion } from '../../../lib/kernel/cluster/cluster-version.ts';
-import type { DiskLevel } from '../../../lib/kernel/cluster/disk-level.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
-import type {
-  ClusterResponseInit,
-  RegisterStoreResponseInit,
-  Remark,
-  RemarkInit,
-  RouteInit,
-  SafetyResponseInit,
-  ShardReportInit,
-  ShardStepInit,
-  StoreHeartbeatRequestInit,
-  StoreHeartbeatResponseInit,
-  StoreStatusInit,
-  ClusterResponse as WireCluster,
-  StoreDescriptor as WireDescriptor,
-  StoreHeartbeatRequest as WireHeartbeat,
-  StoreHeartbeatResponse as WireHeartbeatResponse,
-  ChangeMemberRequest as WireMemberChange,
-  ProbeMemberRequest as WireProbe,
-  RegisterStoreResponse as WireRegistered,
-  RegisterStoreRequest as WireRegistration,
-  ShardReport as WireReport,
-  Route as WireRoute,
-  SafetyResponse as WireSafety,
-  StoreStatus as WireStatus,
-  ShardStep as WireStep,
+import { DISK_LEVELS, type DiskLevel } from '../../../lib/kernel/cluster/disk-level.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
+import {
+  type ClusterResponseInit,
+  type RegisterStoreResponseInit,
+  type Remark,
+  type RemarkInit,
+  type RouteInit,
+  type SafetyResponseInit,
+  type ShardReportInit,
+  type ShardStepInit,
+  type StoreHeartbeatRequestInit,
+  type StoreHeartbeatResponseInit,
+  type StoreStatusInit,
+  type ClusterResponse as WireCluster,
+  type StoreDescriptor as WireDescriptor,
+  type StoreHeartbeatRequest as WireHeartbeat,
+  type StoreHeartbeatResponse as WireHeartbeatResponse,
+  DiskLevel as WireLevel,
+  type ChangeMemberRequest as WireMemberChange,
+  type ProbeMemberRequest as WireProbe,
+  type RegisterStoreResponse as WireRegistered,
+  type RegisterStoreRequest as WireRegistration,
+  type ShardReport as WireReport,
+  type Route as WireRoute,
+  type SafetyResponse as WireSafety,
+  type StoreStatus as WireStatus,
+  type ShardStep as WireStep,
 } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
-import { DiskLevel as WireLevel } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { Shard } from '../../../lib/wire/gen/matrixkv/v1/shard_pb.ts';
 import { fromMembership } from '../../../lib/wire/protobuf/membership-codec.ts';
 import {
@@ -182,7 +182,7 @@ export function fromSafety(safety: WireSafety): SafetyResponse {
 
 export function fromMemberProbe({ name, nonce, replicaId }: WireProbe): ProbeMemberRequest {
   if (name.length > MEMBER_BYTES_MAX || nonce.length > MEMBER_BYTES_MAX) {
-    throw new MatrixError('INVALID_ARGUMENT', 'Member name or nonce is too long');
+    throw invalid('Member name or nonce is too long');
   }
   return { name, nonce: nonce.slice(), replicaId };
 }
@@ -192,7 +192,7 @@ export function fromMemberChange(request: WireMemberChange): ChangeMemberRequest
   const { name, address } = request;
   const isTooLong = name.length > MEMBER_BYTES_MAX || address.length > 2 * MEMBER_BYTES_MAX;
   if (action !== undefined && !isTooLong) return { ...request, action };
-  throw new MatrixError('INVALID_ARGUMENT', 'The membership change is malformed');
+  throw invalid('The membership change is malformed');
 }
 
 export function toCluster(response: ClusterResponse): ClusterResponseInit {
@@ -208,7 +208,7 @@ export function fromCluster({ membership: wire, ...response }: WireCluster): Clu
 
 /** Decodes a shard and copies its keys, because the result outlives the frame's buffer. */
 export function readShard(shard: Shard | undefined): ShardMeta {
-  if (shard === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field shard is missing');
+  if (shard === undefined) throw invalid('Field shard is missing');
   const meta = fromShard(shard);
   return { ...meta, start: meta.start.slice(), end: meta.end.slice() };
 }
@@ -229,15 +229,13 @@ function fromRemark({ text }: Remark): string {
 }
 
 function fromDescriptor(store: WireDescriptor | undefined): StoreDescriptor {
-  if (store === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Field store is missing');
+  if (store === undefined) throw invalid('Field store is missing');
   return store;
 }
 
 function readState(text: string): StoreStatus['state'] {
   const state = STATES.find((known) => known === text);
-  if (state === undefined) {
-    throw new MatrixError('INVALID_ARGUMENT', `Unknown store state ${text.slice(0, 64)}`);
-  }
+  if (state === undefined) throw invalid(`Unknown store state ${text.slice(0, 64)}`);
   return state;
 }
 
@@ -300,14 +298,5 @@ function fromStepKind(step: WireStep['step']): Step | undefined {
 
 /** Treats a missing level, or one from a newer release, as `roomy`. */
 function fromDiskLevel(wire: WireLevel): DiskLevel {
-  switch (wire) {
-    case WireLevel.CROWDED:
-      return 'crowded';
-    case WireLevel.FULL:
-      return 'full';
-    case WireLevel.EXHAUSTED:
-      return 'exhausted';
-    default:
-      return 'roomy';
-  }
+  return DISK_LEVELS.find((level) => WIRE_LEVELS[level] === wire) ?? 'roomy';
 }

@@ -12,7 +12,7 @@ import {
   resolveMembers,
   stayingMember,
 } from '../../../lib/kernel/cluster/membership.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import { LIMITS } from '../prophet-config.ts';
@@ -116,9 +116,7 @@ export class MemberManager {
   async claim({ name, nonce, replicaId }: ProbeMemberRequest, deadline: number): Promise<boolean> {
     const { members } = this.#view();
     const member = stayingMember(members, name);
-    if (member === undefined) {
-      throw new MatrixError('INVALID_ARGUMENT', `Prophet has no member named ${name}`);
-    }
+    if (member === undefined) throw invalid(`Prophet has no member named ${name}`);
     if (isClaimed(member)) return !equalBytes(member.nonce, nonce);
     // A node that does not know its new id would start as a founder, under an old id.
     const isReady = replicaId === member.replicaId && nonce.length > 0;

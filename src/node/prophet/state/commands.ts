@@ -2,10 +2,16 @@
 // state machine allocates them during apply, so two leaders cannot allocate the same id.
 
 import { unreachable } from '../../../lib/kernel/assert.ts';
-import { ByteReader, ByteWriter, DecodeError, readList } from '../../../lib/kernel/byte-codec.ts';
+import {
+  ByteReader,
+  ByteWriter,
+  DecodeError,
+  readList,
+  readWhole,
+  writeList,
+} from '../../../lib/kernel/byte-codec.ts';
 import type { Membership } from '../../../lib/kernel/cluster/membership.ts';
-import type { ErrorCode } from '../../../lib/kernel/errors.ts';
-import { isErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import { type ErrorCode, isErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../core/shard/model/shard-meta-codec.ts';
@@ -17,12 +23,12 @@ import {
   writeDropped,
 } from './catalog-state.ts';
 import { readChangeRequest, writeChangeRequest } from './policy-records.ts';
-import type { StoreLifecycle } from './records.ts';
 import {
   copyOf,
   readDescriptor,
   readLifecycle,
   readMembership,
+  type StoreLifecycle,
   writeDescriptor,
   writeLifecycle,
   writeMembership,
@@ -88,23 +94,14 @@ export function encodeCommand(command: Command): Uint8Array {
       writeLifecycle(writer.u64(command.storeId), command.state);
       return writer.finish();
     case 'bootstrap':
-      writer.u32(command.storeIds.length);
-      for (const id of command.storeIds) writer.u64(id);
-      writer.u32(command.splitKeys.length);
-      for (const key of command.splitKeys) writer.bytes(key);
-      return writer.finish();
+      writeIds(writer, command.storeIds);
+      return writeList(writer, command.splitKeys, (to, key) => to.bytes(key)).finish();
     case 'put-shards':
-      writer.u32(command.shards.length);
-      for (const shard of command.shards) encodeShardMeta(writer, shard);
-      return writer.finish();
+      return writeList(writer, command.shards, encodeShardMeta).finish();
     case 'delete-shards':
-      writer.u32(command.shardIds.length);
-      for (const id of command.shardIds) writer.u64(id);
-      return writer.finish();
+      return writeIds(writer, command.shardIds).finish();
     case 'add-keyspace':
-      writer.text(command.name).u32(command.storeIds.length);
-      for (const id of command.storeIds) writer.u64(id);
-      return writer.finish();
+      return writeIds(writer.text(command.name), command.storeIds).finish();
     case 'drop-keyspace':
       return writeDropped(writer, command).finish();
     case 'extend-ids':
@@ -132,9 +129,7 @@ export function decodeCommand(bytes: Uint8Array): Command {
   const reader = new ByteReader(bytes);
   const format = reader.u8();
   if (format !== FORMAT) throw new DecodeError(`Command has format ${format}, expected ${FORMAT}`);
-  const command = readBody(reader);
-  reader.end();
-  return command;
+  return readWhole(reader, readBody);
 }
 
 function readBody(reader: ByteReader): Command {
@@ -183,14 +178,16 @@ function readBody(reader: ByteReader): Command {
 
 export function writeDecision(writer: ByteWriter, decision: RecoveryDecision): void {
   writer.text(decision.clusterId).u64(decision.nextId);
-  for (const ids of [decision.lostStoreIds, decision.goneShardIds]) {
-    writer.u32(ids.length);
-    for (const id of ids) writer.u64(id);
-  }
-  writer.u32(decision.storesLeft.length);
-  for (const { id, name, nonce } of decision.storesLeft) writer.u64(id).text(name).bytes(nonce);
-  writer.u32(decision.prophetMembers.length);
-  for (const { name, nonce } of decision.prophetMembers) writer.text(name).bytes(nonce);
+  writeIds(writer, decision.lostStoreIds);
+  writeIds(writer, decision.goneShardIds);
+  writeList(writer, decision.storesLeft, (to, { id, name, nonce }) =>
+    to.u64(id).text(name).bytes(nonce),
+  );
+  writeList(writer, decision.prophetMembers, (to, { name, nonce }) => to.text(name).bytes(nonce));
+}
+
+function writeIds(writer: ByteWriter, ids: readonly number[]): ByteWriter {
+  return writeList(writer, ids, (to, id) => to.u64(id));
 }
 
 export function readDecision(reader: ByteReader): RecoveryDecision {

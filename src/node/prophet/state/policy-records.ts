@@ -9,6 +9,7 @@ import {
   ByteWriter,
   DecodeError,
   readList,
+  writeList,
 } from '../../../lib/kernel/byte-codec.ts';
 import type { ChangePolicyRequest } from '../protocol.ts';
 import { copyOf, namedKey, open, RECORD_KINDS, withChecksum } from './records.ts';
@@ -89,9 +90,9 @@ export function writeChangeRequest(writer: ByteWriter, request: ChangePolicyRequ
     case 'delete-token':
       return writer.text(change.id);
     case 'merge':
-      change.roles.reduce(writeRole, writer.u32(change.roles.length));
-      change.users.reduce(writeUser, writer.u32(change.users.length));
-      return change.tokens.reduce(writeToken, writer.u32(change.tokens.length));
+      writeList(writer, change.roles, writeRole);
+      writeList(writer, change.users, writeUser);
+      return writeList(writer, change.tokens, writeToken);
     default:
       return unreachable(change);
   }
@@ -145,9 +146,7 @@ function recordCodec<Item>(form: {
 }
 
 function writeRevision(writer: ByteWriter, { revision, changeIds }: RevisionRecord): ByteWriter {
-  writer.u64(revision).u32(changeIds.length);
-  for (const id of changeIds) writer.bytes(id);
-  return writer;
+  return writeList(writer.u64(revision), changeIds, (to, id) => to.bytes(id));
 }
 
 function readRevision(reader: ByteReader): RevisionRecord {
@@ -175,9 +174,7 @@ function readPermission(reader: ByteReader): Permission {
 }
 
 function writeUser(writer: ByteWriter, { name, roles }: User): ByteWriter {
-  writer.text(name).u32(roles.length);
-  for (const role of roles) writer.text(role);
-  return writer;
+  return writeList(writer.text(name), roles, (to, role) => to.text(role));
 }
 
 function readUser(reader: ByteReader): User {

@@ -7,9 +7,9 @@ import {
   ByteWriter,
   DecodeError,
   readList,
+  readWhole,
 } from '../../../lib/kernel/byte-codec.ts';
-import type { KeyRange } from '../../../lib/kernel/bytes.ts';
-import { concatBytes, utf8 } from '../../../lib/kernel/bytes.ts';
+import { concatBytes, type KeyRange, utf8 } from '../../../lib/kernel/bytes.ts';
 import type { Membership } from '../../../lib/kernel/cluster/membership.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { decodeShardMeta, encodeShardMeta } from '../../core/shard/model/shard-meta-codec.ts';
@@ -227,9 +227,5 @@ export function open<Value>(
   bytes: Uint8Array,
   decode: (reader: ByteReader) => Value,
 ): Value {
-  return readRecord(key, bytes, (reader) => {
-    const value = decode(reader);
-    reader.end();
-    return value;
-  });
+  return readRecord(key, bytes, (reader) => readWhole(reader, decode));
 }

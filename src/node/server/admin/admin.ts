@@ -4,18 +4,17 @@
 
 import type { Store } from '../../../lib/api/admin/cluster.ts';
 import { compareBytes, EMPTY, endsAfter } from '../../../lib/kernel/bytes.ts';
-import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
+import { sleep } from '../../../lib/kernel/clock.ts';
 import { isClaimed, type Member, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../../lib/kernel/ids.ts';
 import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { CallContext } from '../../core/routing/call-context.ts';
 import { replicaById } from '../../core/shard/model/shard-meta.ts';
 import type { LocalShard, LocalStore } from '../../core/store/local-store.ts';
-import type { Transport } from '../../core/transport/transport.ts';
 import type { KvRouter } from '../../features/kv/kv-router.ts';
 import type { SplitOutcome } from '../../features/kv/resizing/split-operation.ts';
-import type { AddressBook } from '../../prophet/client/address-book.ts';
+import type { PeerAccess } from '../../prophet/client/address-book.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import type { EventQuery } from '../../prophet/events/event-log.ts';
 import type { MemberHealth, Route } from '../../prophet/protocol.ts';
@@ -35,11 +34,8 @@ import { ClusterReports, type LocalReports } from './cluster-reports.ts';
 import { type LeaderTransfer, transferLocally } from './leader-transfer.ts';
 import { failWithoutQuorum } from './prophet-majority.ts';
 
-export interface AdminOptions {
-  readonly clock: Clock;
+export interface AdminOptions extends PeerAccess {
   readonly localStore: () => LocalStore | undefined;
-  readonly transport: Pick<Transport, 'call'>;
-  readonly addressBook: AddressBook;
   readonly prophet: ProphetService;
   readonly kv: Pick<KvRouter, 'split'>;
   readonly reports: LocalReports;
@@ -152,7 +148,7 @@ export class Admin implements AdminService {
         context.deadline,
       );
     } catch (error) {
-      if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
+      if (!hasCode(error, 'UNSUPPORTED')) throw error;
       const text = 'A Prophet member runs an older release: upgrade all nodes first';
       throw new MatrixError('PRECONDITION_FAILED', text, { retry: 'no', cause: error });
     }
@@ -170,7 +166,7 @@ export class Admin implements AdminService {
     try {
       return await this.#options.kv.split(key, context);
     } catch (error) {
-      if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
+      if (!hasCode(error, 'UNSUPPORTED')) throw error;
       // An older follower rejects the operation too, instead of naming the leader.
       const text = 'A store of the shard runs an older release: upgrade all nodes first';
       throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });

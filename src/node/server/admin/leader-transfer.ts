@@ -1,6 +1,6 @@
 // Transfers a shard's leadership to the replica on a given store.
 
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import { replicaById, replicaOn } from '../../core/shard/model/shard-meta.ts';
 import type { LocalShard, LocalStore } from '../../core/store/local-store.ts';
@@ -24,8 +24,7 @@ export function transferLocally(store: LocalStore, transfer: LeaderTransfer): vo
   if (!shard.isLeader) throw notLeader(shard);
   const target = replicaOn(shard.meta, storeId);
   if (target?.role !== 'voter') {
-    const text = `Cannot transfer leadership: shard ${shardId} has no voter on store ${storeId}`;
-    throw new MatrixError('INVALID_ARGUMENT', text);
+    throw invalid(`Cannot transfer leadership: shard ${shardId} has no voter on store ${storeId}`);
   }
   if (target.replicaId === shard.replicaId) return;
   const { epoch } = shard.meta;

@@ -13,7 +13,7 @@ import type {
 } from '../../../lib/auth/policy-service.ts';
 import { createTokenSecret, hashToken } from '../../../lib/auth/token-secret.ts';
 import { AUTH_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { ignoreCallFailure, REPORT_TIMEOUT_MS } from '../../core/routing/fan-out.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { failWithoutQuorum, type MajorityWatch } from '../admin/prophet-majority.ts';
@@ -84,7 +84,7 @@ export class PolicyAdmin implements PolicyService {
 
   /** A Prophet member of an older release cannot name the nodes that block the cluster version. */
   async #explain(error: unknown, context: PolicyContext): Promise<never> {
-    if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
+    if (!hasCode(error, 'UNSUPPORTED')) throw error;
     const { nodes } = await this.status(context);
     const older = nodes.filter(({ tlsMode }) => tlsMode === 'unknown');
     if (older.length === 0) throw error;

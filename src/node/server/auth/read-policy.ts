@@ -2,7 +2,7 @@
 
 import { EMPTY_POLICY, type Policy } from '../../../lib/auth/policy.ts';
 import { AUTH_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import type { ReadPolicyRequest, ReadPolicyResponse } from '../../prophet/protocol.ts';
 
@@ -32,7 +32,7 @@ async function query(
   try {
     return await prophet.readPolicy({ minRevision }, deadline);
   } catch (error) {
-    if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
+    if (!hasCode(error, 'UNSUPPORTED')) throw error;
   }
   // An older member rejects the call even if it is not the leader, so the rejection proves nothing.
   // Every release serves the cluster version linearizably, and this call also finds the leader.

@@ -4,7 +4,7 @@
 import { decompress } from '../../../lib/grpc-server/decompress.ts';
 import type { Prefix } from '../../../lib/grpc-server/message-queue.ts';
 import { messageTooLong, type StatusError } from '../../../lib/grpc-server/status.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, type MatrixError } from '../../../lib/kernel/errors.ts';
 import { MESSAGE_BYTES_MAX } from '../../../lib/wire/streams/frame-reader.ts';
 import type { Allocation } from '../admission.ts';
 import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
@@ -46,8 +46,7 @@ export async function decompressRequest(
   try {
     return await decompressWithin(message, options);
   } catch (error) {
-    const isTooLarge = error instanceof MatrixError && error.code === 'TOO_LARGE';
-    const bytesMax = isTooLarge ? await limit.raised?.lookUp() : undefined;
+    const bytesMax = hasCode(error, 'TOO_LARGE') ? await limit.raised?.lookUp() : undefined;
     if (bytesMax === undefined || bytesMax <= limit.bytesMax) throw error;
     return await decompressWithin(message, { ...options, limit: { ...limit, bytesMax } });
   }

@@ -3,7 +3,7 @@
 
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { PollRequest } from '../../../lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import { fromWatchRequest } from '../../../lib/wire/protobuf/watch-codec.ts';
 import type { KvContext } from '../../features/kv/kv-service.ts';
@@ -42,7 +42,7 @@ export class StreamPolls {
 
   /** Releases the allocation after the response, unless it throws. */
   start({ watch, waitMs }: PollRequest, poll: AdmittedPoll): void {
-    if (watch === undefined) throw new MatrixError('INVALID_ARGUMENT', 'The poll has no watch');
+    if (watch === undefined) throw invalid('The poll has no watch');
     const { start, end, token, initial } = fromWatchRequest(watch);
     const abort = new AbortController();
     poll.allocation.becomeWatcher(abort);

@@ -2,7 +2,7 @@
 // unknown length nor one that was only announced locks out other requests (lesson 18).
 
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Allocation } from '../admission.ts';
 import { Pieces } from '../pieces.ts';
 
@@ -69,8 +69,7 @@ export function readBody(options: BodyOptions, take: BodyTaker): void {
     }
   };
   const succeed = (): void => finish(null);
-  const fail = (): void =>
-    finish(new MatrixError('INVALID_ARGUMENT', 'Connection closed before the body was complete'));
+  const fail = (): void => finish(invalid('Connection closed before the body was complete'));
   const finish = (error: Error | null): void => {
     if (isFinished) return;
     isFinished = true;

@@ -8,7 +8,7 @@ import {
   unused,
 } from '../../../lib/api/admin/activity.ts';
 import { formatTime } from '../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import {
   BEFORE_ALL_EVENTS,
@@ -58,7 +58,7 @@ function positionOf(id: string | undefined): EventPosition {
   const match = EVENT_ID.exec(id);
   if (match !== null) return { term: Number(match[1]), sequence: Number(match[2]) };
   const text = `Parameter after is ${JSON.stringify(id)}, expected the id of an event, such as 7-12`;
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(text);
 }
 
 function eventToJson(event: ClusterEvent): ListedEvent {

@@ -3,13 +3,14 @@
 
 import type { Shard, Split } from '../../../lib/api/admin/cluster.ts';
 import { describeKey } from '../../../lib/api/kv/batches.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
+import { bytesToJson } from '../../../lib/wire/byte-json.ts';
 import type { AdminService, ShardView } from '../admin/admin-service.ts';
 import { checkKey, KEY_BODY_BYTES_MAX } from '../limits.ts';
-import { bytesFromJson, bytesToJson } from './input/byte-text.ts';
+import { bytesFromJson } from './input/byte-text.ts';
 import { checkAdminBody } from './input/ignored-restrictions.ts';
-import { allowFields, idField, parseJsonObject } from './input/json-body.ts';
+import { idField, parseFields, parseJsonObject } from './input/json-body.ts';
 import { parseInteger } from './input/query.ts';
 import {
   DELETE,
@@ -125,8 +126,7 @@ async function shards(
 }
 
 async function split(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
-  const body = parseJsonObject(request.body);
-  allowFields(body, ['key', 'encoding']);
+  const body = parseFields(request.body, ['key', 'encoding']);
   const { key } = bytesFromJson(body, ['key']);
   checkKey(key);
   request.audit({ key: describeKey(key) });
@@ -163,6 +163,6 @@ function shardToJson(shard: ShardView, { credential }: RouteRequest['context']):
 
 function idOf(request: RouteRequest, what: string): number {
   const id = parseInteger(request.params['id'] ?? '', what);
-  if (id === 0) throw new MatrixError('INVALID_ARGUMENT', `${what} is 0, but ids start at 1`);
+  if (id === 0) throw invalid(`${what} is 0, but ids start at 1`);
   return id;
 }

@@ -2,8 +2,8 @@
 
 import { type ChangeService, encodeChangePage } from '../../../lib/api/keyspace/change-service.ts';
 import { invalid } from '../../../lib/kernel/errors.ts';
-import { authorizeRead, binaryResponse, nameOf } from './keyspace-routes.ts';
-import { GET, jsonResponse, type Route } from './route.ts';
+import { authorizeRead, binaryResponse } from './keyspace-routes.ts';
+import { GET, jsonResponse, nameOf, type Route } from './route.ts';
 
 export function changeRoutes(changes: ChangeService): Route[] {
   return [

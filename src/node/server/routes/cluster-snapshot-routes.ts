@@ -26,6 +26,7 @@ import {
   emptyResponse,
   GET,
   jsonResponse,
+  noContent,
   POST,
   type Route,
   type RouteRequest,
@@ -90,10 +91,7 @@ export function clusterSnapshotRoutes(
       path: '/v1/snapshots/{id}',
       permission: 'admin',
       summary: 'Releases a snapshot',
-      handle: async (request) => {
-        await snapshots.release(idOf(request), request.context);
-        return emptyResponse(204);
-      },
+      handle: noContent((request) => snapshots.release(idOf(request), request.context)),
     },
   ];
 }

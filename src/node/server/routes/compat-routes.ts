@@ -7,6 +7,7 @@ import { rejectIgnoredRestrictions } from '../../../lib/api/kv/restrictions.ts';
 import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
+import { bytesToJson } from '../../../lib/wire/byte-json.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
 import type { AdminService, ShardView } from '../admin/admin-service.ts';
 import {
@@ -16,7 +17,6 @@ import {
   type ServerLimits,
   setBodyBytesMax,
 } from '../limits.ts';
-import { bytesToJson } from './input/byte-text.ts';
 import { LEGACY_WRITE } from './input/ignored-restrictions.ts';
 import { parseJsonObject, stringField } from './input/json-body.ts';
 import { preconditionIn } from './input/preconditions.ts';
@@ -124,8 +124,7 @@ function throwUnlessApplied({ applied, version }: WriteResult): void {
 }
 
 async function get(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
-  const text = request.query.text('key');
-  if (text === undefined) throw new MatrixError('INVALID_ARGUMENT', 'Parameter key is missing');
+  const text = request.query.requiredText('key');
   const key = utf8(text);
   checkKey(key);
   const result = await kv.get(key, request.context);

@@ -1,12 +1,13 @@
-// The routes that list leases, and show a lease or a lock. Bytes are encoded as in `byte-text.ts`.
+// The routes that list leases, and show a lease or a lock. Bytes are encoded as in `byte-json.ts`.
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { invalid } from '../../../lib/kernel/errors.ts';
+import { bytesToJson, type Encoding } from '../../../lib/wire/byte-json.ts';
 import type { LeaseStatus } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
 import { listLeases, showLease, showLock } from '../inspection.ts';
 import { checkScanLimit, SCAN_LIMIT_DEFAULT } from '../limits.ts';
-import { bytesToJson, type Encoding, encodingIn } from './input/byte-text.ts';
+import { encodingIn } from './input/byte-text.ts';
 import { GET, jsonResponse, type Route, serving } from './route.ts';
 
 export function inspectionRoutes(kv: KvService): Route[] {

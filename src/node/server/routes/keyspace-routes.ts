@@ -27,12 +27,14 @@ import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../lib/kernel/json-reader.ts';
 import { authoritiesIn } from '../../../lib/tls/chain.ts';
 import { checkBound } from '../limits.ts';
-import { allowFields, parseJsonObject, stringField } from './input/json-body.ts';
+import { allowFields, optionalString, parseFields, stringField } from './input/json-body.ts';
 import {
   DELETE,
   emptyResponse,
   GET,
   jsonResponse,
+  nameOf,
+  noContent,
   POST,
   type Route,
   type RouteRequest,
@@ -43,6 +45,7 @@ import {
 const SETTINGS = ['quotaBytes', 'retentionMs', 'maxRequestBytes', 'maxTxnOps'];
 const MODES = ['readOnly', 'authEnabled'];
 const JSON_BYTES_MAX = 4096;
+const CHANGE = { ...POST, permission: 'admin' } as const;
 
 export function keyspaceRoutes(keyspaces: KeyspaceService): Route[] {
   return [
@@ -69,14 +72,12 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
         ),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/keyspaces',
-      permission: 'admin',
       summary: 'Creates a keyspace: {"name", "from"?, "replace"?}, and the limits of /configure',
       bodyBytesMax: JSON_BYTES_MAX,
       handle: async ({ body, context, audit }) => {
-        const json = parseJsonObject(body);
-        allowFields(json, ['name', 'from', 'replace', ...SETTINGS]);
+        const json = parseFields(body, ['name', 'from', 'replace', ...SETTINGS]);
         const from = 'from' in json && { from: readImport(json['from']) };
         const replace = 'replace' in json && { replace: booleanField(json, 'replace') };
         const request = {
@@ -99,21 +100,18 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
         jsonResponse(await keyspaces.status(nameOf(request), authorizeRead(request, 'monitor'))),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/keyspaces/{name}/configure',
-      permission: 'admin',
       summary:
         'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?, "maxRequestBytes"?, "maxTxnOps"?, "readOnly"?, "authEnabled"?, "clientAuthorities"?}',
       bodyBytesMax: JSON_BYTES_MAX + 2 * CLIENT_AUTHORITIES_BYTES_MAX,
       handle: async (request) => {
-        const json = parseJsonObject(request.body);
-        allowFields(json, [...SETTINGS, ...MODES, 'clientAuthorities']);
+        const json = parseFields(request.body, [...SETTINGS, ...MODES, 'clientAuthorities']);
         const modes = MODES.filter((one) => one in json).map((one) => [
           one,
           booleanField(json, one),
         ]);
-        const pem =
-          'clientAuthorities' in json ? stringField(json, 'clientAuthorities') : undefined;
+        const pem = optionalString(json, 'clientAuthorities');
         const plain = { ...readSettings(json), ...Object.fromEntries(modes) };
         // The text may hold a private key too.
         const audited =
@@ -132,20 +130,13 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       path: '/v1/keyspaces/{name}',
       permission: 'admin',
       summary: 'Deletes a keyspace with all its keys',
-      handle: async (request) => {
-        await keyspaces.delete(nameOf(request), request.context);
-        return emptyResponse(204);
-      },
+      handle: noContent((request) => keyspaces.delete(nameOf(request), request.context)),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/keyspaces/{name}/give-up',
-      permission: 'admin',
       summary: 'Deletes a keyspace that has lost its quorum',
-      handle: async (request) => {
-        await keyspaces.giveUp(nameOf(request), request.context);
-        return emptyResponse(204);
-      },
+      handle: noContent((request) => keyspaces.giveUp(nameOf(request), request.context)),
     },
   ];
 }
@@ -192,41 +183,33 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       },
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/keyspaces/{name}/load',
-      permission: 'admin',
       summary:
         'Stores the leases and keys in the body in a loading keyspace or a replacement: ?source=',
       query: ['source'],
       bodyBytesMax: CONTENT_BYTES_MAX,
-      handle: async (request) => {
-        await keyspaces.load({ ...loadOf(request), ...readContent(request.body) }, request.context);
-        return emptyResponse(204);
-      },
+      handle: noContent((request) =>
+        keyspaces.load({ ...loadOf(request), ...readContent(request.body) }, request.context),
+      ),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/keyspaces/{name}/discard',
-      permission: 'admin',
       summary: 'Deletes a keyspace only if it is still loading, or else its replacement: ?source=',
       query: ['source'],
-      handle: async (request) => {
-        await keyspaces.discard(loadOf(request), request.context);
-        return emptyResponse(204);
-      },
+      handle: noContent((request) => keyspaces.discard(loadOf(request), request.context)),
     },
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/keyspaces/{name}/open',
-      permission: 'admin',
       summary:
         'Opens a loaded keyspace to clients, or switches to its replacement, with any users in the body: ?source=',
       query: ['source'],
       bodyBytesMax: USERS_BYTES_MAX,
-      handle: async (request) => {
-        await keyspaces.open({ ...loadOf(request), users: request.body }, request.context);
-        return emptyResponse(204);
-      },
+      handle: noContent((request) =>
+        keyspaces.open({ ...loadOf(request), users: request.body }, request.context),
+      ),
     },
   ];
 }
@@ -234,9 +217,8 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
 function moveRoutes(keyspaces: KeyspaceService): Route[] {
   return [
     {
-      ...POST,
+      ...CHANGE,
       path: '/v1/keyspaces/{name}/amend',
-      permission: 'admin',
       summary:
         'Replaces or deletes leases and keys of a loading keyspace: ?source=&sequence=&revision=',
       query: ['source', 'sequence', 'revision'],
@@ -296,14 +278,8 @@ export async function binaryResponse(
   return rawResponse(body, { 'content-type': 'application/octet-stream' });
 }
 
-export function nameOf({ params }: RouteRequest): string {
-  return params['name'] ?? '';
-}
-
 function loadOf(request: RouteRequest): { readonly name: string; readonly source: string } {
-  const source = request.query.text('source');
-  if (source === undefined) throw invalid('Parameter source is missing');
-  return { name: nameOf(request), source };
+  return { name: nameOf(request), source: request.query.requiredText('source') };
 }
 
 function cursorOf({ query }: RouteRequest): KeyspaceCursor | undefined {

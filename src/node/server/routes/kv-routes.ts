@@ -7,10 +7,9 @@ import {
   type RemainingLifetime,
 } from '../../../lib/api/kv/kv-types.ts';
 import { parseLeaseId } from '../../../lib/api/kv/lease-id.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
-import type { ServerLimits } from '../limits.ts';
-import { checkKey, checkLifetime, checkValue } from '../limits.ts';
+import { checkKey, checkLifetime, checkValue, type ServerLimits } from '../limits.ts';
 import { errorResponse } from './http-errors.ts';
 import { entityTag, isNotModified, preconditionIn, readMismatch } from './input/preconditions.ts';
 import { decodePercent, type Query } from './input/query.ts';
@@ -104,8 +103,7 @@ async function put(
 
 async function remove(kv: KvService, request: RouteRequest): Promise<RouteResponse> {
   const key = keyOf(request);
-  if (request.body.length > 0)
-    throw new MatrixError('INVALID_ARGUMENT', 'DELETE does not accept a body');
+  if (request.body.length > 0) throw invalid('DELETE does not accept a body');
   const result = await kv.delete({ key, ...preconditionIn(request.headers) }, request.context);
   if (!result.applied) return preconditionFailed(result.version);
   return emptyResponse(204, {

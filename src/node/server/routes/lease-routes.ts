@@ -1,19 +1,12 @@
-// `/v1/leases`: grants, renews and revokes leases. The name is encoded as in `byte-text.ts`.
+// `/v1/leases`: grants, renews and revokes leases. The name is encoded as in `byte-json.ts`.
 
 import { type LeaseId, parseLeaseId } from '../../../lib/api/kv/lease-id.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
 import { checkGrant, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { toLeaseResponse } from '../operations.ts';
 import { bytesFromJson } from './input/byte-text.ts';
-import { allowFields, idField, parseJsonObject } from './input/json-body.ts';
-import {
-  emptyResponse,
-  jsonResponse,
-  POST,
-  type Route,
-  type RouteRequest,
-  serving,
-} from './route.ts';
+import { idField, parseFields } from './input/json-body.ts';
+import { jsonResponse, noContent, POST, type Route, type RouteRequest, serving } from './route.ts';
 
 /** These routes take no parameters, but many HTTP clients send `{}`. */
 const WRITE_BY_ID = { ...POST, bodyBytesMax: 1024, hasLongParams: true } as const;
@@ -27,8 +20,7 @@ export function leaseRoutes(kv: KvService): Route[] {
       summary: 'Grants a lease: {"name":"workers/1","ttlMs":10000}',
       bodyBytesMax: KEY_BODY_BYTES_MAX,
       handle: async ({ body, context }) => {
-        const json = parseJsonObject(body);
-        allowFields(json, ['name', 'ttlMs', 'encoding']);
+        const json = parseFields(body, ['name', 'ttlMs', 'encoding']);
         const request = { ...bytesFromJson(json, ['name']), ttlMs: idField(json, 'ttlMs') };
         checkGrant(request);
         return jsonResponse(toLeaseResponse(await kv.grant(request, context)), 201);
@@ -48,15 +40,12 @@ export function leaseRoutes(kv: KvService): Route[] {
       ...serving('revoke'),
       path: '/v1/leases/{id}',
       summary: 'Ends a lease and deletes its keys; succeeds even if it has already ended',
-      handle: async (request) => {
-        await kv.revoke(idOf(request), request.context);
-        return emptyResponse(204);
-      },
+      handle: noContent((request) => kv.revoke(idOf(request), request.context)),
     },
   ];
 }
 
 function idOf({ params, body }: RouteRequest): LeaseId {
-  if (body.length > 0) allowFields(parseJsonObject(body), []);
+  if (body.length > 0) parseFields(body, []);
   return parseLeaseId(params['id'] ?? '');
 }

@@ -5,10 +5,11 @@ import { NODE_NAME, readHostPort } from '../../../lib/kernel/cluster/node-names.
 import { invalid } from '../../../lib/kernel/errors.ts';
 import { formatHostPort } from '../../../lib/kernel/quantity.ts';
 import type { AdminService } from '../admin/admin-service.ts';
-import { allowFields, flagField, parseJsonObject, stringField } from './input/json-body.ts';
+import { flagField, parseFields, stringField } from './input/json-body.ts';
 import {
   DELETE,
   jsonResponse,
+  nameOf,
   POST,
   type Route,
   type RouteRequest,
@@ -50,8 +51,7 @@ export function memberRoutes(admin: AdminService): Route[] {
 }
 
 async function add(admin: AdminService, request: RouteRequest): Promise<RouteResponse> {
-  const body = parseJsonObject(request.body);
-  allowFields(body, ['name', 'address', 'force']);
+  const body = parseFields(request.body, ['name', 'address', 'force']);
   const name = checkName(stringField(body, 'name'));
   const address = normalizeAddress(stringField(body, 'address'));
   const isForced = flagField(body, 'force');
@@ -64,9 +64,9 @@ async function retire(
   action: 'remove' | 'replace',
   { admin, request }: { readonly admin: AdminService; readonly request: RouteRequest },
 ): Promise<RouteResponse> {
-  const name = checkName(request.params['name'] ?? '');
+  const name = checkName(nameOf(request));
   // An id in the body would be ignored, and the request could then hit the member's successor.
-  if (request.body.length > 0) allowFields(parseJsonObject(request.body), []);
+  if (request.body.length > 0) parseFields(request.body, []);
   const id = request.query.integer('id');
   if (id === 0) throw invalid('Parameter id is 0, but ids start at 1');
   const forced = action === 'remove' && request.query.flag('force') ? { isForced: true } : {};

@@ -23,6 +23,7 @@ import {
   DELETE,
   GET,
   jsonResponse,
+  nameOf,
   POST,
   type Route,
   type RouteRequest,
@@ -229,8 +230,4 @@ function auditDetails(change: PolicyChange): JsonObject {
     case 'merge':
       return {};
   }
-}
-
-function nameOf({ params }: RouteRequest): string {
-  return params['name'] ?? '';
 }

@@ -6,6 +6,7 @@ import { READ_KEYS_MAX, type ReadRequest } from '../../../lib/api/kv/reads.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import { EMPTY, intersectRanges, type KeyRange, prefixEnd } from '../../../lib/kernel/bytes.ts';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
+import type { Encoding } from '../../../lib/wire/byte-json.ts';
 import {
   batchBodyBytesMax,
   checkBound,
@@ -15,17 +16,19 @@ import {
 import { type Backend, OPERATIONS } from '../operations.ts';
 import { type CheckedRead, runRead } from '../reads.ts';
 import { rangeCheckToJson } from './input/batch-json.ts';
-import { bytesFromJson, type Encoding, encodingField } from './input/byte-text.ts';
+import { bytesFromJson, encodingField } from './input/byte-text.ts';
 import {
   allowFields,
   flagField,
   idField,
   objectsField,
+  optionalString,
+  parseFields,
   parseJsonObject,
   stringField,
   stringsField,
 } from './input/json-body.ts';
-import { emptyResponse, jsonResponse, POST, type Route, serving } from './route.ts';
+import { jsonResponse, noContent, POST, type Route, serving } from './route.ts';
 import { itemToJson, nextToJson, rangeAfter } from './scan-routes.ts';
 
 interface JsonRead extends ReadRequest {
@@ -39,12 +42,9 @@ export function readRoutes(backend: Backend): Route[] {
   const byToken = (name: 'renewSnapshot' | 'closeSnapshot'): Omit<Route, 'path' | 'summary'> => ({
     ...read,
     ...serving(name),
-    handle: async ({ body, context }) => {
-      const json = parseJsonObject(body);
-      allowFields(json, ['snapshot']);
-      await backend.kv[name](stringField(json, 'snapshot'), context);
-      return emptyResponse(204);
-    },
+    handle: noContent(({ body, context }) =>
+      backend.kv[name](stringField(parseFields(body, ['snapshot']), 'snapshot'), context),
+    ),
   });
   return [
     {
@@ -64,8 +64,7 @@ export function readRoutes(backend: Backend): Route[] {
       summary: 'Preserves a range for later reads: {"prefix":"c/"}',
       bodyBytesMax: BOUNDS.length * KEY_BODY_BYTES_MAX,
       handle: async ({ body, context }) => {
-        const json = parseJsonObject(body);
-        allowFields(json, [...BOUNDS, 'encoding']);
+        const json = parseFields(body, [...BOUNDS, 'encoding']);
         const range = rangeIn(json, encodingField(json));
         return jsonResponse(await OPERATIONS.openSnapshot.run(backend, range, context), 201);
       },
@@ -115,10 +114,6 @@ function rangeIn(json: JsonObject, encoding: Encoding): KeyRange {
   for (const bound of Object.values(bounds)) checkBound(bound);
   const { prefix = EMPTY, start = EMPTY, end = EMPTY } = bounds;
   return intersectRanges({ start: prefix, end: prefixEnd(prefix) }, { start, end });
-}
-
-function optionalString(json: JsonObject, name: string): string | undefined {
-  return Object.hasOwn(json, name) ? stringField(json, name) : undefined;
 }
 
 function resultToJson({ keys, ranges, encoding }: JsonRead, result: CheckedRead): object {

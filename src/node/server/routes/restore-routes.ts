@@ -7,9 +7,16 @@ import { readPolicyJson } from '../../../lib/backup/api/policy-json.ts';
 import { type RestoreService, SPLIT_KEYS_MAX } from '../../../lib/backup/api/restore-service.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { numberIn } from '../../../lib/kernel/json-reader.ts';
+import { bytesToJson } from '../../../lib/wire/byte-json.ts';
 import { ENTRY_BYTES_CEILING, KEY_BODY_BYTES_MAX } from '../limits.ts';
-import { bytesFromJson, bytesToJson } from './input/byte-text.ts';
-import { allowFields, flagField, objectsField, parseJsonObject } from './input/json-body.ts';
+import { bytesFromJson } from './input/byte-text.ts';
+import {
+  allowFields,
+  flagField,
+  objectsField,
+  parseFields,
+  parseJsonObject,
+} from './input/json-body.ts';
 import { emptyResponse, GET, jsonResponse, POST, type Route, type RouteRequest } from './route.ts';
 import { boundOf } from './scan-routes.ts';
 
@@ -38,12 +45,9 @@ export function restoreRoutes(service: RestoreService): Route[] {
       permission: 'admin',
       summary: 'Counts the restored keys: ?backupId=&start=&end=',
       query: ['backupId', 'start', 'end'],
-      handle: async (request) => {
-        const range = {
-          start: boundOf(request.query, 'start'),
-          end: boundOf(request.query, 'end'),
-        };
-        const { count, next } = await service.count(backupIdOf(request), range, request.context);
+      handle: async ({ query, context }) => {
+        const range = { start: boundOf(query, 'start'), end: boundOf(query, 'end') };
+        const { count, next } = await service.count(query.requiredText('backupId'), range, context);
         return jsonResponse({ count, ...(next && bytesToJson({ next }, 'base64')) });
       },
     },
@@ -58,8 +62,7 @@ function stepsOf(service: RestoreService): readonly Step[] {
       summary: 'Closes a new cluster to clients: ?backupId= {"versionFloor":1000}',
       bodyBytesMax: 1024,
       run: (backupId, { body, context, audit }) => {
-        const json = parseJsonObject(body);
-        allowFields(json, ['versionFloor', 'hasTtls']);
+        const json = parseFields(body, ['versionFloor', 'hasTtls']);
         const versionFloor = validated(() => numberIn(json, 'versionFloor'));
         audit({ versionFloor });
         return service.begin(
@@ -108,7 +111,7 @@ function stepRoute({ run, ...step }: Step): Route {
     permission: 'admin',
     query: ['backupId'],
     handle: async (request) => {
-      const backupId = backupIdOf(request);
+      const backupId = request.query.requiredText('backupId');
       await run(backupId, request);
       request.audit({ backupId });
       return emptyResponse(204);
@@ -116,15 +119,8 @@ function stepRoute({ run, ...step }: Step): Route {
   };
 }
 
-function backupIdOf({ query }: RouteRequest): string {
-  const backupId = query.text('backupId');
-  if (backupId !== undefined) return backupId;
-  throw new MatrixError('INVALID_ARGUMENT', 'Parameter backupId is missing');
-}
-
 function readSplitKeys(body: Uint8Array): readonly Uint8Array[] {
-  const json = parseJsonObject(body, { listItemsMax: SPLIT_KEYS_MAX });
-  allowFields(json, ['keys']);
+  const json = parseFields(body, ['keys'], { listItemsMax: SPLIT_KEYS_MAX });
   return objectsField(json, 'keys').map((item) => {
     allowFields(item, ['key', 'encoding']);
     return bytesFromJson(item, ['key']).key;

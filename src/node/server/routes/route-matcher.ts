@@ -1,6 +1,6 @@
 // Finds the route of a request in the route table, for the fast path and for Node's HTTP server.
 
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import { optionsResponse, unknownPathResponse, wrongMethodResponse } from './http-errors.ts';
 import { KEY_PATH, KV_PREFIX } from './kv-routes.ts';
 import type { Route, RouteResponse } from './route.ts';
@@ -89,7 +89,7 @@ function matchSegments(route: Route, given: readonly string[]): RouteMatch['para
 function checkParam({ hasLongParams }: Route, segment: string): string {
   if (hasLongParams === true || segment.length <= PARAM_LENGTH_MAX) return segment;
   const text = `Path parameter has ${segment.length} characters, at most ${PARAM_LENGTH_MAX} are allowed`;
-  throw new MatrixError('INVALID_ARGUMENT', text);
+  throw invalid(text);
 }
 
 function isPathOf(route: Route, rawPath: string): boolean {

@@ -175,3 +175,16 @@ export function streamResponse(
 export function emptyResponse(status: 204 | 304, headers: ResponseHeaders = {}): RouteResponse {
   return { status, headers: { ...NO_STORE, ...headers } };
 }
+
+/** A handler that responds with 204 when the work is done. */
+export function noContent(work: (request: RouteRequest) => Promise<unknown>): Route['handle'] {
+  return async (request) => {
+    await work(request);
+    return emptyResponse(204);
+  };
+}
+
+/** The `{name}` in the path. */
+export function nameOf({ params }: RouteRequest): string {
+  return params['name'] ?? '';
+}

@@ -5,20 +5,20 @@
 import type { CountResult, ScanItem, ScanResult } from '../../../lib/api/kv/kv-types.ts';
 import { RangeDeletion } from '../../../lib/api/kv/range-deletion.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../lib/kernel/byte-codec.ts';
-import type { KeyRange } from '../../../lib/kernel/bytes.ts';
 import {
   EMPTY,
   intersectRanges,
   isEmptyRange,
+  type KeyRange,
   prefixEnd,
   view,
 } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { invalid, type MatrixError } from '../../../lib/kernel/errors.ts';
+import { bytesToJson, type Encoding } from '../../../lib/wire/byte-json.ts';
 import type { KvContext, KvService } from '../../features/kv/kv-service.ts';
 import { checkBound, checkScanLimit, SCAN_LIMIT_DEFAULT, SCAN_LIMIT_MAX } from '../limits.ts';
-import type { Encoding } from './input/byte-text.ts';
-import { bytesToJson, encodingIn } from './input/byte-text.ts';
+import { encodingIn } from './input/byte-text.ts';
 import type { Query } from './input/query.ts';
 import {
   DELETE,

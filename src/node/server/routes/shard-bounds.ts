@@ -9,8 +9,8 @@ import {
 } from '../../../lib/api/keyspace/keyspace-name.ts';
 import { type KeyRange, keyAfter } from '../../../lib/kernel/bytes.ts';
 import { isReserved, NATIVE_END, nativeRange } from '../../../lib/kernel/native-range.ts';
+import { bytesToJson } from '../../../lib/wire/byte-json.ts';
 import { checkBound } from '../limits.ts';
-import { bytesToJson } from './input/byte-text.ts';
 import { decodeScanToken, encodeScanToken } from './scan-routes.ts';
 
 /** Empty bounds would tell a program that knows no keyspaces that the shard holds every key. */

@@ -11,21 +11,16 @@ import {
   utf8,
 } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { invalid } from '../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
+import { bytesToJson, type Encoding } from '../../../lib/wire/byte-json.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
 import { checkBound, checkKey, checkWatch, WATCH_BODY_BYTES_MAX } from '../limits.ts';
 import { WatchPoller } from '../watch-poller.ts';
 import { WatchStream, type WatchStreamPorts } from '../watch-stream.ts';
 import { errorToJson } from './http-errors.ts';
-import {
-  bytesFromJson,
-  bytesToJson,
-  type Encoding,
-  encodingField,
-  encodingIn,
-} from './input/byte-text.ts';
-import { allowFields, flagField, parseJsonObject, stringField } from './input/json-body.ts';
+import { bytesFromJson, encodingField, encodingIn } from './input/byte-text.ts';
+import { flagField, optionalString, parseFields } from './input/json-body.ts';
 import type { Query } from './input/query.ts';
 import {
   type BodyStream,
@@ -171,14 +166,13 @@ function parametersInQuery(query: Query): WatchParameters {
 
 /** `encoding` applies to the bounds as well as to the events. */
 function parametersInBody(body: Uint8Array): WatchParameters {
-  const json = parseJsonObject(body);
-  allowFields(json, PARAMETERS);
+  const json = parseFields(body, PARAMETERS);
   return {
     ...rangeOf((name) =>
       Object.hasOwn(json, name) ? bytesFromJson(json, [name])[name] : undefined,
     ),
     initial: flagField(json, 'initial'),
-    token: Object.hasOwn(json, 'token') ? stringField(json, 'token') : undefined,
+    token: optionalString(json, 'token'),
     encoding: encodingField(json),
   };
 }
@@ -193,7 +187,7 @@ function rangeOf(read: (name: BoundName) => Uint8Array | undefined): KeyRange {
     return intersectRanges({ start: prefix, end: prefixEnd(prefix) }, { start, end });
   }
   if (bounds.some((bound) => bound !== undefined)) {
-    throw new MatrixError('INVALID_ARGUMENT', 'Parameter key excludes prefix, start and end');
+    throw invalid('Parameter key excludes prefix, start and end');
   }
   checkKey(key);
   return { start: key, end: keyAfter(key) };

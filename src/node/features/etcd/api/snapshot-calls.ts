@@ -11,7 +11,7 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { readAsRoot } from '../auth/auth-calls.ts';
 import type { KeyspaceRouter } from '../client/keyspace-router.ts';
-import { RangeCursor, rangeRequest } from '../client/ranges.ts';
+import { EVERY_KEY, RangeCursor, rangeRequest } from '../client/ranges.ts';
 import { type EtcdCall, type ResponseSink, runBudgeted, stepOf } from '../etcd-call.ts';
 import { CODE, EtcdError, etcdError } from '../etcd-error.ts';
 import { LEASES_MAX, TTL_SECONDS_MIN } from '../etcd-limits.ts';
@@ -28,8 +28,7 @@ interface Stream extends EtcdSnapshotCallsOptions {
 
 /** etcd stores its keys in the order of their revisions. */
 const ALL_BY_REVISION = rangeRequest({
-  key: Uint8Array.of(0),
-  rangeEnd: Uint8Array.of(0),
+  ...EVERY_KEY,
   sortTarget: RangeRequest_SortTarget.MOD,
   sortOrder: RangeRequest_SortOrder.ASCEND,
 });

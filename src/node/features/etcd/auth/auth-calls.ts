@@ -2,7 +2,7 @@
 
 import { TOKEN_PREFIX } from '../../../../lib/auth/policy.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { hasCode } from '../../../../lib/kernel/errors.ts';
 import { Permission_Type } from '../../../../lib/wire/gen/etcd/auth_pb.ts';
 import type {
   AuthenticateRequest,
@@ -14,9 +14,8 @@ import type {
   AuthUserChangePasswordRequest,
   AuthUserGetResponseInit,
   AuthUserListResponseInit,
-  ResponseHeader,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
-import { AuthChanges, type AuthChangesOptions } from '../client/auth-changes.ts';
+import { AuthChanges, type AuthChangesOptions, type Headed } from '../client/auth-changes.ts';
 import { requirePermit } from '../client/auth-copies.ts';
 import type { KeyspaceContext, KeyspaceRouter } from '../client/keyspace-router.ts';
 import type { UnaryEtcdCall } from '../etcd-call.ts';
@@ -28,10 +27,6 @@ import { checkCost, PASSWORD_BYTES_MAX, Passwords } from './passwords.ts';
 import { issueToken } from './tokens.ts';
 
 export type AuthCallsOptions = AuthChangesOptions;
-
-interface Headed {
-  readonly header: ResponseHeader;
-}
 
 const ALL_KEYS = { permType: Permission_Type.READWRITE, key: EMPTY, rangeEnd: Uint8Array.of(0) };
 const BASE64 = /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/;
@@ -118,7 +113,7 @@ export class AuthCalls {
       return { header: {}, token: password };
     } catch (error) {
       // A stranger must not learn whether the keyspace exists, or has users.
-      const isWrong = error instanceof MatrixError && error.code === 'UNAUTHENTICATED';
+      const isWrong = hasCode(error, 'UNAUTHENTICATED');
       throw isWrong || error instanceof EtcdError ? etcdError('authFailed') : error;
     }
   }

@@ -14,13 +14,14 @@ import type { Replica } from '../../../core/shard/replica.ts';
 import type { LocalRead } from '../../../core/store/shard-access.ts';
 import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { Store } from '../../../core/store/store.ts';
+import type { PeerAccess } from '../../../prophet/client/address-book.ts';
 import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import type { KeyspaceReplica } from '../../../prophet/protocol.ts';
 import { encodeSplit } from '../../machine/split-command.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
-import { ServingLeases, type ServingLeasesOptions } from './serving-leases.ts';
+import { ServingLeases } from './serving-leases.ts';
 
-export interface CatalogLinkOptions extends ServingLeasesOptions {
+export interface CatalogLinkOptions extends PeerAccess {
   readonly store: Store;
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly prophet: Pick<ProphetService, 'reportKeyspaces' | 'lastRevision'>;

@@ -6,24 +6,16 @@
 // restarted one takes over the lease of a peer.
 
 import { SERVING_LEASE_MS } from '../../../../lib/api/keyspace/give-up.ts';
-import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import { ignoreCallFailure, REPORT_TIMEOUT_MS } from '../../../core/routing/fan-out.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
-import type { Transport } from '../../../core/transport/transport.ts';
-import type { AddressBook } from '../../../prophet/client/address-book.ts';
-
-export interface ServingLeasesOptions {
-  readonly clock: Clock;
-  readonly transport: Pick<Transport, 'call'>;
-  readonly addressBook: AddressBook;
-}
+import type { PeerAccess } from '../../../prophet/client/address-book.ts';
 
 export class ServingLeases {
-  readonly #options: ServingLeasesOptions;
+  readonly #options: PeerAccess;
   readonly #endsAt = new WeakMap<Replica, number>();
 
-  constructor(options: ServingLeasesOptions) {
+  constructor(options: PeerAccess) {
     this.#options = options;
   }
 

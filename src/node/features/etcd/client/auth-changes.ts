@@ -15,7 +15,7 @@ export interface AuthChangesOptions extends VersionGateOptions {
   readonly router: KeyspaceRouter;
 }
 
-interface Headed {
+export interface Headed {
   readonly header: ResponseHeader;
 }
 

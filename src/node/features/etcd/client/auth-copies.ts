@@ -3,7 +3,7 @@
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { KEYSPACE_AUTH_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { etcdError, type Failure, failureOf } from '../etcd-error.ts';
 import { AuthState } from '../state/auth/auth-state.ts';
 import { rangeOf } from '../state/positions.ts';
@@ -123,8 +123,8 @@ export class AuthCopies {
     } catch (error) {
       if (failureOf(error) === 'keyspaceNotFound') this.#forget(keyspace);
       // During an upgrade, the leader may not know the call. No keyspace has users before it ends.
-      const isUnsupported = error instanceof MatrixError && error.code === 'UNSUPPORTED';
-      if (isUnsupported && clusterVersion() < KEYSPACE_AUTH_VERSION) return AuthState.NONE;
+      if (hasCode(error, 'UNSUPPORTED') && clusterVersion() < KEYSPACE_AUTH_VERSION)
+        return AuthState.NONE;
       throw error;
     }
   }

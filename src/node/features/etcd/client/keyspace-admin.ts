@@ -23,7 +23,7 @@ import {
   REQUEST_LIMITS_VERSION,
   SLICED_VERSION,
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
-import { type ErrorCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { type ErrorCode, hasCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
 import { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
@@ -44,7 +44,7 @@ import { AuthChanges } from './auth-changes.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import type { KeyspaceShards } from './keyspace-shards.ts';
 import { statusOf } from './keyspace-status.ts';
-import { rangeRequest } from './ranges.ts';
+import { EVERY_KEY, rangeRequest } from './ranges.ts';
 import { type RevisionFloorOptions, revisionFloor } from './revision-floor.ts';
 import { surveyKeyspaces } from './survey.ts';
 
@@ -73,7 +73,6 @@ const FEATURES = {
   replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
   giveUp: { subject: 'Giving up a keyspace', version: CATALOG_VERSION },
 };
-const ZERO = Uint8Array.of(0);
 const DELETION_POLL_MS = 50;
 /** Longer than a failover. */
 const SURVEY_PATIENCE_MS = 4000;
@@ -172,7 +171,7 @@ export class KeyspaceAdmin implements KeyspaceService {
   read({ name, after: cursor }: RequestOf<'read'>, limit: ReadLimit): Promise<KeyspacePage> {
     return this.#run(name, limit, async (context) => {
       const query = {
-        request: rangeRequest({ key: ZERO, rangeEnd: ZERO }),
+        request: rangeRequest(EVERY_KEY),
         position: cursor && after(cursor.revision),
         offset: cursor === undefined ? 0 : 1,
         lastKey: cursor?.lastKey ?? EMPTY,
@@ -263,7 +262,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     const entries = await shards.list(contextOf('', limit)).catch((thrown: unknown) => {
       const error = this.#gate.errorOf('keyspace', thrown);
       // A cluster with a store of an older release has no keyspaces.
-      if (error instanceof MatrixError && error.code === 'UNSUPPORTED') return [];
+      if (hasCode(error, 'UNSUPPORTED')) return [];
       throw error;
     });
     const find = (name: string, deadline: number): Promise<KeyspaceStatus | undefined> =>
@@ -309,7 +308,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     try {
       return await this.#gate.run('floor', context, () => Promise.resolve(floor));
     } catch (error) {
-      if (error instanceof MatrixError && error.code === 'UNSUPPORTED') return 0;
+      if (hasCode(error, 'UNSUPPORTED')) return 0;
       throw error;
     }
   }
@@ -344,12 +343,16 @@ export class KeyspaceAdmin implements KeyspaceService {
     try {
       return await this.#gate.run('keyspace', context, () => call(context));
     } catch (error) {
-      if (error instanceof MatrixError && error.code === 'TIMEOUT') throw timedOut(name, error);
-      if (!(error instanceof EtcdError)) throw error;
-      const code = (error.failure && CODES[error.failure]) ?? 'PRECONDITION_FAILED';
-      throw new MatrixError(code, error.message, { cause: error });
+      if (hasCode(error, 'TIMEOUT')) throw timedOut(name, error);
+      return rethrowAsMatrixError(error);
     }
   }
+}
+
+export function rethrowAsMatrixError(error: unknown): never {
+  if (!(error instanceof EtcdError)) throw error;
+  const code = (error.failure && CODES[error.failure]) ?? 'PRECONDITION_FAILED';
+  throw new MatrixError(code, error.message, { cause: error });
 }
 
 function timedOut(name: string, error: MatrixError): MatrixError {
@@ -362,6 +365,9 @@ function timedOut(name: string, error: MatrixError): MatrixError {
   });
 }
 
-function contextOf(keyspace: string, { deadline, signal, isTenant }: ReadLimit): KeyspaceContext {
+export function contextOf(
+  keyspace: string,
+  { deadline, signal, isTenant }: ReadLimit,
+): KeyspaceContext {
   return { keyspace, deadline, isPrivileged: isTenant !== true, ...(signal && { signal }) };
 }

@@ -12,11 +12,13 @@ import type { KeyspaceLease, ReadLimit } from '../../../../lib/api/keyspace/keys
 import { must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
 import { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
-import { EtcdError, etcdError, type Failure } from '../etcd-error.ts';
+import { etcdError } from '../etcd-error.ts';
+import { contextOf, rethrowAsMatrixError } from './keyspace-admin.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
+import { EVERY_KEY } from './ranges.ts';
 
 export interface KeyspaceChangesOptions {
   readonly clock: Clock;
@@ -24,14 +26,9 @@ export interface KeyspaceChangesOptions {
   readonly prophet: Pick<ProphetService, 'stores'>;
 }
 
-const ZERO = Uint8Array.of(0);
 /** All keys, without their previous values. */
-const EVERY_CHANGE = { ...WatchCreateRequest.decode(EMPTY), key: ZERO, rangeEnd: ZERO };
+const EVERY_CHANGE = { ...WatchCreateRequest.decode(EMPTY), ...EVERY_KEY };
 const LEASE_LOOKUPS = { itemsMax: 32, bytesMax: 0 };
-const CODES: Partial<Record<Failure, 'NOT_FOUND' | 'HISTORY_GONE'>> = {
-  keyspaceNotFound: 'NOT_FOUND',
-  compacted: 'HISTORY_GONE',
-};
 
 export class KeyspaceChanges implements ChangeService {
   readonly #options: KeyspaceChangesOptions;
@@ -46,9 +43,9 @@ export class KeyspaceChanges implements ChangeService {
 
   async head(name: string, limit: ReadLimit): Promise<KeyspaceHead> {
     const { clock, clusterId, prophet } = this.#options;
-    const context = contextOf(name, limit);
+    const context = contextOf(checkKeyspaceName(name), limit);
     this.#instanceId ||= (await prophet.stores({}, limit.deadline)).instanceId;
-    const { header } = await this.#router.status(context).catch(translate);
+    const { header } = await this.#router.status(context).catch(rethrowAsMatrixError);
     return {
       clusterId,
       ...(this.#instanceId && { instanceId: this.#instanceId }),
@@ -62,7 +59,9 @@ export class KeyspaceChanges implements ChangeService {
     const { name, from, lastRevision } = query;
     if (from.revision < 1 || lastRevision < from.revision)
       throw invalid('The revisions must be at least 1, and in order');
-    return await this.#read(query, contextOf(name, limit)).catch(translate);
+    return await this.#read(query, contextOf(checkKeyspaceName(name), limit)).catch(
+      rethrowAsMatrixError,
+    );
   }
 
   async #read({ from, lastRevision }: ChangeQuery, context: KeyspaceContext): Promise<ChangePage> {
@@ -90,15 +89,4 @@ export class KeyspaceChanges implements ChangeService {
     const { value } = await this.#router.read(call, 'lease', context);
     return { id, ttlSeconds: value.grantedTTL };
   }
-}
-
-function contextOf(name: string, { deadline, signal, isTenant }: ReadLimit): KeyspaceContext {
-  const keyspace = checkKeyspaceName(name);
-  return { keyspace, deadline, isPrivileged: isTenant !== true, ...(signal && { signal }) };
-}
-
-function translate(error: unknown): never {
-  if (!(error instanceof EtcdError)) throw error;
-  const code = (error.failure && CODES[error.failure]) ?? 'PRECONDITION_FAILED';
-  throw new MatrixError(code, error.message, { cause: error });
 }

@@ -3,15 +3,14 @@
 // shards do (ADR 0060).
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
-import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
+import { sleep } from '../../../../lib/kernel/clock.ts';
 import { CATALOG_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import { toShard } from '../../../../lib/wire/protobuf/shard-codec.ts';
 import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
 import { NEW_CONF_VERSION, type ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import type { LocalStore } from '../../../core/store/local-store.ts';
-import type { Transport } from '../../../core/transport/transport.ts';
-import type { AddressBook } from '../../../prophet/client/address-book.ts';
+import type { PeerAccess } from '../../../prophet/client/address-book.ts';
 import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import type { CatalogEntry } from '../../../prophet/protocol.ts';
 import type { CatalogLink } from '../catalog/catalog-link.ts';
@@ -19,12 +18,9 @@ import { etcdError, ignoreNotFound } from '../etcd-error.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import { clockFloor } from './revision-floor.ts';
 
-export interface KeyspaceShardsOptions {
-  readonly clock: Clock;
+export interface KeyspaceShardsOptions extends PeerAccess {
   readonly router: KeyspaceRouter;
   readonly prophet: ProphetService;
-  readonly transport: Pick<Transport, 'call'>;
-  readonly addressBook: AddressBook;
   readonly clusterVersion: () => number;
   readonly store: Pick<LocalStore, 'storeId'>;
   readonly catalog: Pick<CatalogLink, 'createReplica'>;

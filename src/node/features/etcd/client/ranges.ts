@@ -29,6 +29,8 @@ interface Reading {
   readonly isRestarted: boolean;
 }
 
+/** etcd's notation for all keys. */
+export const EVERY_KEY = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const DEFAULTS = RangeRequest.decode(EMPTY);
 const NO_KEYS = rangeRequest({ key: Uint8Array.of(0), countOnly: true });
 

@@ -4,7 +4,7 @@
 import { setMaxListeners } from 'node:events';
 import { ERROR } from '../../../../lib/grpc-server/http2/protocol.ts';
 import { noRequest, OK, type Status } from '../../../../lib/grpc-server/status.ts';
-import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { type ErrorCode, hasCode } from '../../../../lib/kernel/errors.ts';
 import type { Method } from '../../../../lib/wire/protobuf/service.ts';
 import type { Allocation } from '../../../server/admission.ts';
 import { failureOf } from '../../../server/grpc/admitted-call.ts';
@@ -69,7 +69,7 @@ function becomeWatcher(allocation: Allocation, abort: AbortController): void {
   try {
     allocation.becomeWatcher(abort);
   } catch (error) {
-    const isStopping = error instanceof MatrixError && error.code === 'UNAVAILABLE';
+    const isStopping = hasCode(error, 'UNAVAILABLE');
     throw isStopping ? etcdError('stopped') : error;
   }
 }

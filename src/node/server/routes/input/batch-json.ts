@@ -1,7 +1,7 @@
 // The JSON form of a batch, which `POST /v1/batch` and `mkv batch` read:
 // `{"writes":[{"type":"put","key":"a","value":"1","if":"absent"}, ...]}`. `if` is "absent",
 // "present" or the version that the key must have. A put may have `ttlMs`, `lease` or `keepTtl`.
-// Bytes are encoded as in `byte-text.ts`.
+// Bytes are encoded as in `byte-json.ts`.
 
 import { BATCH_WRITES_MAX } from '../../../../lib/api/kv/batches.ts';
 import { COUNTER_RULE, parseCounter } from '../../../../lib/api/kv/counters.ts';
@@ -18,14 +18,15 @@ import type { RangeCheck } from '../../../../lib/api/kv/reads.ts';
 import { toHex } from '../../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { JsonObject } from '../../../../lib/kernel/json-reader.ts';
+import { bytesToJson, type Encoding } from '../../../../lib/wire/byte-json.ts';
 import { checkLifetime } from '../../limits.ts';
-import { bytesFromJson, bytesToJson, type Encoding } from './byte-text.ts';
+import { bytesFromJson } from './byte-text.ts';
 import {
   allowFields,
   flagField,
   idField,
   objectsField,
-  parseJsonObject,
+  parseFields,
   stringField,
 } from './json-body.ts';
 
@@ -33,8 +34,7 @@ import {
 const JSON_LIMITS = { listItemsMax: BATCH_WRITES_MAX, elementsMax: 9 * BATCH_WRITES_MAX };
 
 export function parseBatch(body: Uint8Array): readonly (BatchEntry | RangeCheck)[] {
-  const json = parseJsonObject(body, JSON_LIMITS);
-  allowFields(json, ['writes']);
+  const json = parseFields(body, ['writes'], JSON_LIMITS);
   return objectsField(json, 'writes').map((write, at) => {
     try {
       return parseWrite(write);

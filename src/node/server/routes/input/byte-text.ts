@@ -1,32 +1,11 @@
-// Encodes bytes in JSON without loss. Valid UTF-8 is written as text. Other bytes are written in
-// base64, and the object gets `"encoding":"base64"`. Requests are decoded in the same way.
+// Decodes the bytes in a request, which are encoded as in `lib/wire/byte-json.ts`.
 
-import { isUtf8 } from 'node:buffer';
-import { utf8, view } from '../../../../lib/kernel/bytes.ts';
+import { utf8 } from '../../../../lib/kernel/bytes.ts';
 import { invalid } from '../../../../lib/kernel/errors.ts';
 import type { JsonObject } from '../../../../lib/kernel/json-reader.ts';
-import { stringField } from './json-body.ts';
+import type { Encoding } from '../../../../lib/wire/byte-json.ts';
+import { optionalString, stringField } from './json-body.ts';
 import type { Query } from './query.ts';
-
-export type Encoding = 'text' | 'base64';
-
-/** Encodes all fields in the same encoding. The result has an `encoding` field only for base64. */
-export function bytesToJson<Name extends string>(
-  fields: Readonly<Record<Name, Uint8Array>>,
-  wanted?: Encoding,
-): Record<Name, string> & { encoding?: 'base64' };
-export function bytesToJson(
-  fields: Readonly<Record<string, Uint8Array>>,
-  wanted: Encoding = 'text',
-): Record<string, string> {
-  const isText = wanted === 'text' && Object.values(fields).every((bytes) => isUtf8(bytes));
-  const json: Record<string, string> = {};
-  for (const [name, bytes] of Object.entries(fields)) {
-    json[name] = view(bytes).toString(isText ? 'utf8' : 'base64');
-  }
-  if (!isText) json['encoding'] = 'base64';
-  return json;
-}
 
 /** Decodes the named fields in the encoding that the object declares. */
 export function bytesFromJson<Name extends string>(
@@ -47,8 +26,7 @@ export function bytesFromJson(
 }
 
 export function encodingField(object: JsonObject): Encoding {
-  const encoding = Object.hasOwn(object, 'encoding') ? stringField(object, 'encoding') : 'text';
-  return checkedEncoding(encoding, 'Field "encoding"');
+  return checkedEncoding(optionalString(object, 'encoding') ?? 'text', 'Field "encoding"');
 }
 
 export function encodingIn(query: Query): Encoding {

@@ -18,6 +18,17 @@ export function parseJsonObject(body: Uint8Array, limits: JsonLimits = {}): Json
   return parsed;
 }
 
+/** Parses a body that may have only these fields. */
+export function parseFields(
+  body: Uint8Array,
+  names: readonly string[],
+  limits?: JsonLimits,
+): JsonObject {
+  const json = parseJsonObject(body, limits);
+  allowFields(json, names);
+  return json;
+}
+
 /** Rejects unknown fields, because a misspelled precondition would otherwise be ignored. */
 export function allowFields(object: JsonObject, names: readonly string[]): void {
   const unknown = Object.keys(object).find((name) => !names.includes(name));
@@ -49,6 +60,10 @@ export function stringField(object: JsonObject, name: string): string {
   if (typeof value !== 'string') throw invalid(`Field "${name}" is not a string`);
   if (!value.isWellFormed()) throw invalid(`Field "${name}" contains an unpaired surrogate`);
   return value;
+}
+
+export function optionalString(object: JsonObject, name: string): string | undefined {
+  return Object.hasOwn(object, name) ? stringField(object, name) : undefined;
 }
 
 /** An id: a safe integer of at least 1. */

@@ -2,7 +2,7 @@
 // 100 bytes of heap, and JSON.parse cannot be interrupted, so one pass counts the elements first.
 // The pass only follows strings and brackets: JSON.parse still validates the syntax.
 
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid } from '../../../../lib/kernel/errors.ts';
 
 export interface JsonLimits {
   /**
@@ -57,9 +57,7 @@ export function limitJson(text: string, limits: JsonLimits): string {
         if (items > listItemsMax) return `${text.slice(0, at)}]}`;
         break;
     }
-    if (elements > elementsMax) {
-      throw new MatrixError('INVALID_ARGUMENT', `Body has more than ${elementsMax} JSON elements`);
-    }
+    if (elements > elementsMax) throw invalid(`Body has more than ${elementsMax} JSON elements`);
   }
   return text;
 }

@@ -7,12 +7,14 @@ import type { UserGrants } from '../../../../lib/auth/user-changes.ts';
 import { formatTime } from '../../../../lib/kernel/clock.ts';
 import { invalid } from '../../../../lib/kernel/errors.ts';
 import type { JsonObject } from '../../../../lib/kernel/json-reader.ts';
-import { bytesFromJson, bytesToJson } from './byte-text.ts';
+import { bytesToJson } from '../../../../lib/wire/byte-json.ts';
+import { bytesFromJson } from './byte-text.ts';
 import {
   allowFields,
   idField,
   objectsField,
-  parseJsonObject,
+  optionalString,
+  parseFields,
   stringField,
   stringsField,
 } from './json-body.ts';
@@ -36,35 +38,29 @@ export function tokenToJson(token: TokenRecord): ListedToken {
 }
 
 export function parsePermissions(body: Uint8Array): readonly Permission[] {
-  const object = parseJsonObject(body);
-  allowFields(object, ['permissions']);
-  return objectsField(object, 'permissions').map(readPermission);
+  return objectsField(parseFields(body, ['permissions']), 'permissions').map(readPermission);
 }
 
 export function parseRoles(body: Uint8Array): readonly string[] {
-  const object = parseJsonObject(body);
-  allowFields(object, ['roles']);
-  return stringsField(object, 'roles');
+  return stringsField(parseFields(body, ['roles']), 'roles');
 }
 
 export function parseRevocation(body: Uint8Array): Omit<UserGrants, 'name'> {
-  const object = parseJsonObject(body);
-  allowFields(object, ['roles', 'permissions']);
+  const object = parseFields(body, ['roles', 'permissions']);
   const direct = Object.hasOwn(object, 'permissions') ? objectsField(object, 'permissions') : [];
   return { roles: stringsField(object, 'roles'), permissions: direct.map(readPermission) };
 }
 
 export function parseTokenRequest(body: Uint8Array): TokenRequest {
-  const object = parseJsonObject(body);
-  allowFields(object, ['user', 'description', 'ttlSeconds']);
-  const has = (name: string): boolean => Object.hasOwn(object, name);
-  const ttlSeconds = has('ttlSeconds') ? idField(object, 'ttlSeconds') : TTL_SECONDS_DEFAULT;
+  const object = parseFields(body, ['user', 'description', 'ttlSeconds']);
+  const hasTtl = Object.hasOwn(object, 'ttlSeconds');
+  const ttlSeconds = hasTtl ? idField(object, 'ttlSeconds') : TTL_SECONDS_DEFAULT;
   if (ttlSeconds > TTL_DAYS_MAX * DAY_SECONDS) {
     throw invalid(`Field "ttlSeconds" is ${ttlSeconds}, which exceeds ${TTL_DAYS_MAX} days`);
   }
   return {
     user: stringField(object, 'user'),
-    description: has('description') ? stringField(object, 'description') : '',
+    description: optionalString(object, 'description') ?? '',
     ttlMs: ttlSeconds * 1000,
   };
 }

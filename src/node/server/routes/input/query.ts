@@ -72,6 +72,12 @@ export class Query {
     return view(bytes).toString('utf8');
   }
 
+  requiredText(name: string): string {
+    const text = this.text(name);
+    if (text === undefined) throw invalid(`Parameter ${name} is missing`);
+    return text;
+  }
+
   /** `?reverse`, `?reverse=true` and `?reverse=1` are true. Absent, `false` and `0` are false. */
   flag(name: string): boolean {
     const text = this.text(name);
