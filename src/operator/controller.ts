@@ -2,6 +2,7 @@
 // controller is level-triggered: a watch event only requests a reconcile, and the next reconcile
 // finds any unfinished work. The work queue runs at most one reconcile per cluster at a time.
 
+import { messageOf } from '../lib/kernel/error-text.ts';
 import { type ClusterStatus, readSpec } from './cluster/custom-resource.ts';
 import type { NodeEndpoint } from './database/database-view.ts';
 import { Executor, type ExecutorOptions } from './execute/executor.ts';
@@ -183,7 +184,7 @@ function describeInvalid(objects: ClusterObjects): string {
       checkLostTlsSpec({ ...objects, spec })
     );
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }
 

@@ -4,6 +4,7 @@
 
 import { createSecureContext } from 'node:tls';
 import { type Clock, sleep } from '../lib/kernel/clock.ts';
+import { messageOf } from '../lib/kernel/error-text.ts';
 import type { JsonObject } from '../lib/kernel/json-reader.ts';
 import { trustOptions } from '../lib/tls/trust-anchors.ts';
 import type { MatrixKVCluster } from './cluster/custom-resource.ts';
@@ -130,7 +131,7 @@ async function retryStep({ clock, log }: SmokeTest, wait: Wait, attempt: () => P
 /** Returns the message of a retryable error. Rethrows a validation error, which is permanent. */
 function describeRetryable(error: unknown): string {
   if (error instanceof KubeError && error.reason === 'Invalid') throw error;
-  return error instanceof Error ? error.message : String(error);
+  return messageOf(error);
 }
 
 async function fetchText(

@@ -6,7 +6,7 @@ import type { Clock } from '../../lib/kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { clusterNameOf } from '../cluster/spec-fields.ts';
 import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
-import { deleteObject, writeObject } from '../execute/object-writer.ts';
+import { applyStatus, deleteObject, writeObject } from '../execute/object-writer.ts';
 import {
   KINDS,
   type Kind,
@@ -156,11 +156,7 @@ async function writeStatus(
   { status, kube, events }: BackupControllerOptions & Pick<BackupPlan, 'status'>,
 ): Promise<void> {
   if (hashOf(status) === hashOf(resource.status)) return;
-  const { apiVersion, kind } = resource;
-  const { name, namespace = 'default', resourceVersion = '' } = resource.metadata;
-  // The version keeps a successor with the same name from inheriting this status.
-  const object = { apiVersion, kind, metadata: { name, namespace, resourceVersion }, status };
-  await kube.apply(object, { subresource: 'status' });
+  await applyStatus(kube, resource, status);
   for (const event of eventsOf(resource, status)) events.record(event);
 }
 

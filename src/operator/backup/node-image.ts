@@ -4,7 +4,7 @@
 import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import { type MatrixKVCluster, readSpec } from '../cluster/custom-resource.ts';
 import { list, part, text } from '../cluster/spec-fields.ts';
-import { CONTAINER, imageOf, podTemplate } from '../objects/pod-template.ts';
+import { imageOf, nodeOfTemplate, podTemplate } from '../objects/pod-template.ts';
 
 export function nodeImageOf(cluster: MatrixKVCluster, imageRepository: string): NodeImage {
   const spec = readSpec(cluster);
@@ -12,9 +12,9 @@ export function nodeImageOf(cluster: MatrixKVCluster, imageRepository: string): 
   const version = cluster.status?.version ?? spec.version;
   const image = imageOf({ ...spec, version }, imageRepository);
   const input = { cluster, spec, image, configHash: '', platformAssignsUserIds: false };
-  const pod = part(podTemplate({ ...input, component: 'data' }), 'spec');
-  const containers = list(pod, 'containers').filter(isObject);
-  const node = containers.find((container) => container['name'] === CONTAINER) ?? {};
+  const template = podTemplate({ ...input, component: 'data' });
+  const pod = part(template, 'spec');
+  const node = nodeOfTemplate(template) ?? {};
   return {
     image: text(node, 'image') ?? image,
     pullPolicy: text(node, 'imagePullPolicy'),

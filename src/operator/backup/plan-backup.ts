@@ -1,6 +1,7 @@
 // Plans the CronJob and the status of a MatrixKVBackup. Pure. The last backup and the last failure
 // carry over from the previous status, so they outlive their Jobs and the operator.
 
+import { messageOf } from '../../lib/kernel/error-text.ts';
 import { belongsTo, isControlledBy } from '../cluster/ownership.ts';
 import type { Job, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
@@ -167,6 +168,6 @@ function specOf(backup: MatrixKVBackup): BackupSpec | string {
   try {
     return readBackupSpec(backup);
   } catch (error) {
-    return error instanceof Error ? error.message : String(error);
+    return messageOf(error);
   }
 }

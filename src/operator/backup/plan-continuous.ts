@@ -17,6 +17,7 @@ import { causeOf, timeOf } from './job-outcome.ts';
 import { MKV_CONTAINER } from './mkv-pod.ts';
 import { workloadName } from './names.ts';
 import { type MatrixKVBackup, readContinuousSpec } from './resources.ts';
+import { CLUSTER_STOPPED } from './staleness.ts';
 import { followerDeployment } from './workloads.ts';
 
 type World = BackupWorld<MatrixKVBackup>;
@@ -91,7 +92,6 @@ function withLastCrash(pod: Pod, now: number): Pod {
 function describeStaleness(process: Finding, { cluster }: World): Finding {
   if (process === SUSPENDED) return process;
   if (process.status === 'True') return no(process.reason, process.message);
-  return cluster !== undefined && isStopped(cluster)
-    ? no('ClusterStopped', 'the cluster is suspended or not restored yet: no backup is expected')
-    : yes('NotFollowing', process.message);
+  if (cluster !== undefined && isStopped(cluster)) return CLUSTER_STOPPED;
+  return yes('NotFollowing', process.message);
 }

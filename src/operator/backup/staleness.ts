@@ -18,16 +18,15 @@ export interface StalenessInput extends Pick<BackupStatus, 'lastBackup' | 'lastF
 
 /** The time that Kubernetes gets to create the Job of a scheduled time. */
 const GRACE_MS = 60_000;
+export const CLUSTER_STOPPED = no(
+  'ClusterStopped',
+  'the cluster is suspended or not restored yet: no backup is expected',
+);
 
 export function describeStaleness(input: StalenessInput): Finding {
   const { spec, cluster, lastBackup, lastFailure, activeJobs, now } = input;
   if (spec.isSuspended) return no('Suspended', 'spec.suspend is true: no backup is expected');
-  if (cluster !== undefined && isStopped(cluster)) {
-    return no(
-      'ClusterStopped',
-      'the cluster is suspended or not restored yet: no backup is expected',
-    );
-  }
+  if (cluster !== undefined && isStopped(cluster)) return CLUSTER_STOPPED;
   const isLate = now >= staleAt(input);
   if (lastBackup !== undefined) {
     const since = `since ${formatTime(timeOf(lastBackup.completedAt))}`;

@@ -2,13 +2,12 @@
 // an event, and is retried with backoff. It does not block independent steps.
 
 import { AssertionError, unreachable } from '../../lib/kernel/assert.ts';
-import type { Clock } from '../../lib/kernel/clock.ts';
-import type { Observer } from '../../lib/kernel/observer.ts';
-import type { Random } from '../../lib/kernel/random.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
 import type { KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
+import type { ProcessPorts } from '../kube/process-ports.ts';
 import {
   type Action,
   type AnyAction,
@@ -34,10 +33,7 @@ const BLOCKED_BACKOFF_MS_MAX = 20_000;
 /** Pods refer to these by name, and would use a foreign object that has the name. */
 const POD_DEPENDENCIES: ReadonlySet<string> = new Set(['ConfigMap', 'ServiceAccount']);
 
-export interface ExecutorOptions {
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly observer: Observer;
+export interface ExecutorOptions extends ProcessPorts {
   readonly kube: KubeClient;
   readonly writer: ObjectWriter;
   readonly database: DatabaseClient;
@@ -157,7 +153,7 @@ export class Executor {
     } catch (error) {
       // A failed assertion is a bug in the operator and must propagate.
       if (error instanceof AssertionError) throw error;
-      const text = `Cannot ${what}: ${error instanceof Error ? error.message : String(error)}`;
+      const text = `Cannot ${what}: ${messageOf(error)}`;
       this.#attempts.failed(id, text);
       const { observer, events } = this.#options;
       observer.log.warn({ cluster: formatKey(keyOf(cluster)), error }, text);

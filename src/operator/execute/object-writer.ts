@@ -72,6 +72,14 @@ export async function writeObject(
   return kube.apply({ ...desired, metadata: { ...desired.metadata, uid } });
 }
 
+/** The version keeps a successor with the same name from inheriting this status. */
+export async function applyStatus(kube: KubeClient, of: KubeObject, status: object): Promise<void> {
+  const { apiVersion, kind } = of;
+  const { name, namespace = 'default', resourceVersion = '' } = of.metadata;
+  const object = { apiVersion, kind, metadata: { name, namespace, resourceVersion }, status };
+  await kube.apply(object, { subresource: 'status' });
+}
+
 /** The uid protects a successor with the same name. */
 export async function deleteObject(kube: KubeClient, object: KubeObject): Promise<void> {
   await kube.delete(kindOf(object), keyOf(object), { uid: object.metadata.uid ?? '' });

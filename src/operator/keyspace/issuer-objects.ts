@@ -8,11 +8,9 @@ import { clusterKeyOf, part } from '../cluster/spec-fields.ts';
 import { deleteObject } from '../execute/object-writer.ts';
 import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
-import type { KeyspaceWorld } from './keyspace-world.ts';
+import type { KeyspaceInput } from './keyspace-world.ts';
 import { issuedName, labelsOf, type Named, objectName } from './resource.ts';
 import { isCrossNamespace, storedNameOf } from './stored-name.ts';
-
-type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
 
 /** The names and labels of these objects derive from it. */
 export function inClusterNamespace(resource: KubeObject): Named {
@@ -20,11 +18,11 @@ export function inClusterNamespace(resource: KubeObject): Named {
   return { metadata: { namespace, name: storedNameOf(resource) } };
 }
 
-export function certificateOwnerOf({ resource, cluster }: Input): KubeObject {
+export function certificateOwnerOf({ resource, cluster }: KeyspaceInput): KubeObject {
   return isCrossNamespace(resource) ? cluster.cluster : resource;
 }
 
-export function isCertificateOf(object: KubeObject, input: Input): boolean {
+export function isCertificateOf(object: KubeObject, input: KeyspaceInput): boolean {
   const labels = labelsOf(inClusterNamespace(input.resource));
   return belongsTo(object, { owner: certificateOwnerOf(input), labels });
 }

@@ -12,7 +12,7 @@ import { clusterKeyOf, clusterNameOf, HOUR_MS, MINUTE_MS } from '../cluster/spec
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
 import { signCertificate, validity } from '../execute/certificates.ts';
-import { deleteObject, writeObject } from '../execute/object-writer.ts';
+import { applyStatus, deleteObject, writeObject } from '../execute/object-writer.ts';
 import { KINDS, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -290,14 +290,10 @@ async function writeStatus(
   ready: Finding,
   { kube, clock, events, resource, full }: Context,
 ): Promise<void> {
-  const { apiVersion, kind } = resource;
-  const { name, namespace = 'default', resourceVersion = '', generation = 0 } = resource.metadata;
   const conditions = withTimes({ Ready: ready, Full: full }, { resource, now: clock.wallNow() });
-  const status = { observedGeneration: generation, conditions };
+  const status = { observedGeneration: resource.metadata.generation ?? 0, conditions };
   if (hashOf(status) === hashOf(resource.status)) return;
-  // The version keeps a successor with the same name from inheriting this status.
-  const object = { apiVersion, kind, metadata: { name, namespace, resourceVersion }, status };
-  await kube.apply(object, { subresource: 'status' });
+  await applyStatus(kube, resource, status);
   const before = conditionOf(resource, 'Full');
   const hasEnded = before?.status === 'True' && full.status === 'False';
   if (hasEnded || (full.status === 'True' && full.reason !== before?.reason)) {

@@ -14,7 +14,7 @@ import { clusterIdOf } from '../model/world.ts';
 import { certificateSpec } from '../objects/tls-objects.ts';
 import { certificateOwnerOf, inClusterNamespace } from './issuer-objects.ts';
 import { type UserInput, userOf } from './keyspace-user.ts';
-import type { KeyspaceWorld } from './keyspace-world.ts';
+import type { KeyspaceInput } from './keyspace-world.ts';
 import {
   authoritySecretName,
   hostOf,
@@ -25,8 +25,6 @@ import {
 } from './resource.ts';
 import { isCrossNamespace } from './stored-name.ts';
 
-type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
-
 const ETCD_PORT = 2379;
 
 export const SECRET_KEYS = ['endpoints', TLS_KEYS.ca, TLS_KEYS.cert, TLS_KEYS.key] as const;
@@ -34,7 +32,7 @@ export const SECRET_KEYS = ['endpoints', TLS_KEYS.ca, TLS_KEYS.cert, TLS_KEYS.ke
 export const AUTHORITY_KEY = 'ca.key';
 
 /** The target is the client port, so the cluster's NetworkPolicy applies unchanged. */
-export function serviceOf({ resource, cluster }: Input): KubeObject {
+export function serviceOf({ resource, cluster }: KeyspaceInput): KubeObject {
   const spec = {
     selector: selectorOf(cluster.cluster, 'data'),
     ports: [
@@ -57,7 +55,10 @@ export function withKeyPair(secret: Secret, { cert, key }: KeyPair): Secret {
 }
 
 /** Kamaji signs with the first certificate of one file, and verifies the nodes with all of them. */
-export function authoritySecretOf({ resource, cluster }: Input, { cert, key }: KeyPair): Secret {
+export function authoritySecretOf(
+  { resource, cluster }: KeyspaceInput,
+  { cert, key }: KeyPair,
+): Secret {
   const bundle = [cert, ...(cluster.tls?.trusted ?? []).map(({ pem }) => pem)].join('');
   const data = { [TLS_KEYS.ca]: encode(bundle), [AUTHORITY_KEY]: encode(key) };
   const name = authoritySecretName(resource);

@@ -4,12 +4,11 @@ import { checkClientIdentity } from '../../lib/tls/identity.ts';
 import { certificatesIn } from '../../lib/tls/pem.ts';
 import { clusterIdOf } from '../model/world.ts';
 import { keyPairIn } from '../observe/certificates.ts';
-import type { KeyspaceWorld } from './keyspace-world.ts';
+import type { KeyspaceInput, KeyspaceWorld } from './keyspace-world.ts';
 import { newUserOf, userPrefixOf } from './resource.ts';
 import { storedNameOf } from './stored-name.ts';
 
-export type UserInput = Pick<KeyspaceWorld, 'resource' | 'cluster'> &
-  Partial<Pick<KeyspaceWorld, 'secret' | 'stored'>>;
+export type UserInput = KeyspaceInput & Partial<Pick<KeyspaceWorld, 'secret' | 'stored'>>;
 
 /**
  * A resource that was restored with its Secret has a new uid, but its clients already use that

@@ -7,10 +7,13 @@ import type { World } from '../model/world.ts';
 import type { Finding } from '../status/finding.ts';
 import type { MatrixKVKeyspace } from './resource.ts';
 
-/** The objects have the names that the resource needs, and may be foreign. */
-export interface KeyspaceWorld {
+export interface KeyspaceInput {
   readonly resource: MatrixKVKeyspace;
   readonly cluster: World;
+}
+
+/** The objects have the names that the resource needs, and may be foreign. */
+export interface KeyspaceWorld extends KeyspaceInput {
   readonly service: KubeObject | undefined;
   readonly secret: Secret | undefined;
   readonly authoritySecret: Secret | undefined;

@@ -2,14 +2,14 @@
 // others to their caps. It starts from the cluster's users, because a tenant can block or remove
 // its resources and their finalizers (ADR 0077).
 
-import { type Clock, sleep } from '../../lib/kernel/clock.ts';
+import { sleep } from '../../lib/kernel/clock.ts';
 import { KEYSPACE_AUTH_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 import { allowedNamespacesOf, findAllowed } from '../cluster/allowed-namespaces.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
+import { describeFailure } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
-import type { KubeClient, ObjectKey } from '../kube/kube-client.ts';
+import type { ObjectKey } from '../kube/kube-client.ts';
 import { formatKey } from '../kube/object-key.ts';
 import { deleteIssuerObjects } from './issuer-objects.ts';
 import {
@@ -22,15 +22,13 @@ import {
   readUsers,
   revokeUsers,
 } from './keyspace-client.ts';
+import type { KeyspaceControllerOptions } from './keyspace-controller.ts';
 import { keyspaceOfUser, markerUserOf } from './resource.ts';
 import { crossNamespaceKeyOf } from './stored-name.ts';
 
-export interface NamespaceRevokerOptions {
-  readonly clock: Clock;
-  readonly kube: KubeClient;
-  readonly database: DatabaseClient;
+export interface NamespaceRevokerOptions
+  extends Pick<KeyspaceControllerOptions, 'clock' | 'kube' | 'database' | 'readCluster'> {
   readonly observer: Observer;
-  readonly readCluster: (key: ObjectKey) => Promise<MatrixKVCluster | undefined>;
   /** Resolves when the current reconcile of this resource has ended, if there is one. */
   readonly untilReconciled: (key: ObjectKey) => Promise<unknown>;
 }

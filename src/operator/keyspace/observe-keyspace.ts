@@ -16,19 +16,20 @@ import { type Finding, no } from '../status/finding.ts';
 import { describeRestore } from '../status/restore-status.ts';
 import { inClusterNamespace } from './issuer-objects.ts';
 import { readStored } from './keyspace-client.ts';
-import type { KeyspaceWorld } from './keyspace-world.ts';
+import type { KeyspaceInput, KeyspaceWorld } from './keyspace-world.ts';
 import { clientTlsOf, publishedLeafOf } from './plan-secret.ts';
 import { authoritySecretName, hostOf, issuedName, type Named, objectName } from './resource.ts';
 import { isCrossNamespace, storedNameOf } from './stored-name.ts';
-
-type Input = Pick<KeyspaceWorld, 'resource' | 'cluster'>;
 
 interface Clients {
   readonly kube: KubeClient;
   readonly database: DatabaseClient;
 }
 
-export async function observeKeyspace(input: Input, clients: Clients): Promise<KeyspaceWorld> {
+export async function observeKeyspace(
+  input: KeyspaceInput,
+  clients: Clients,
+): Promise<KeyspaceWorld> {
   const { resource, cluster } = input;
   const read = (
     kind: Kind,
@@ -61,7 +62,7 @@ export function describeUnavailable({ cluster }: World): Finding {
 }
 
 async function observeStored(
-  { resource, cluster }: Input,
+  { resource, cluster }: KeyspaceInput,
   { database }: Clients,
 ): Promise<KeyspaceWorld['stored']> {
   const view = trustedDatabaseOf(cluster);
@@ -80,7 +81,7 @@ async function observeStored(
 }
 
 async function findWithoutHost(
-  { resource, cluster }: Input,
+  { resource, cluster }: KeyspaceInput,
   { kube, database }: Clients,
 ): Promise<string> {
   const name = secretName(cluster.cluster, 'node');

@@ -8,10 +8,8 @@
 //   with the same name is reported as `gone` followed by `set`.
 // - Listeners run after the cache was updated. An exception in a listener is logged and ignored.
 
-import { type Clock, sleep } from '../../lib/kernel/clock.ts';
-import type { Observer } from '../../lib/kernel/observer.ts';
+import { sleep } from '../../lib/kernel/clock.ts';
 import { unlessAborted } from '../../lib/kernel/promised.ts';
-import type { Random } from '../../lib/kernel/random.ts';
 import { nextBackoffMs } from '../../lib/retry/backoff.ts';
 import { type ApiServer, WATCH_SECONDS, type WatchEvent } from './api-server.ts';
 import {
@@ -23,13 +21,11 @@ import {
 } from './kube-client.ts';
 import { formatKey, keyOf } from './object-key.ts';
 import type { KubeObject } from './objects.ts';
+import type { ProcessPorts } from './process-ports.ts';
 
-export interface ObjectCacheOptions extends ListOptions {
+export interface ObjectCacheOptions extends ProcessPorts, ListOptions {
   readonly api: ApiServer;
   readonly kind: Kind;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly observer: Observer;
 }
 
 /** `previous` is the version that an update replaces. A new or deleted object has none. */

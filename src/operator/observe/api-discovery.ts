@@ -2,6 +2,7 @@
 // keys of service account tokens. Nothing is requested until a cluster with TLS needs it.
 
 import type { Clock } from '../../lib/kernel/clock.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
 import { type JsonObject, objectsIn, stringIn } from '../../lib/kernel/json-reader.ts';
 import { type Kind, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import type { AccountKeys } from '../objects/tls-objects.ts';
@@ -41,7 +42,7 @@ export class ApiDiscovery {
       const keys = objectsIn(await read('/openid/v1/jwks'), 'keys');
       return { issuer, keys: JSON.stringify({ keys }) };
     } catch (error) {
-      return error instanceof Error ? error.message : String(error);
+      return messageOf(error);
     }
   }
 

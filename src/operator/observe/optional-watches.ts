@@ -1,21 +1,17 @@
 // Informer caches of kinds whose CRD or permissions may be missing after an upgrade. They affect no
 // health check, and each starts when its kind becomes available.
 
-import { type Clock, sleep } from '../../lib/kernel/clock.ts';
-import type { Observer } from '../../lib/kernel/observer.ts';
-import type { Random } from '../../lib/kernel/random.ts';
+import { sleep } from '../../lib/kernel/clock.ts';
 import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { type Kind, KubeError, type ObjectKey, type Where } from '../kube/kube-client.ts';
 import { ObjectCache } from '../kube/object-cache.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import type { ProcessPorts } from '../kube/process-ports.ts';
 
-export interface OptionalWatchesOptions {
+export interface OptionalWatchesOptions extends ProcessPorts {
   readonly api: ApiServer;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly observer: Observer;
   /** Empty for all namespaces. */
   readonly namespaces: readonly string[];
 }

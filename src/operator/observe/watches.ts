@@ -1,24 +1,15 @@
 // The operator's informer caches: one per kind, either cluster-wide or for each watched namespace.
 // A change to an object is reported only as the key of the cluster that it belongs to.
 
-import type { Clock } from '../../lib/kernel/clock.ts';
-import type { Observer } from '../../lib/kernel/observer.ts';
-import type { Random } from '../../lib/kernel/random.ts';
 import { LABELS } from '../cluster/names.ts';
-import type { ApiServer } from '../kube/api-server.ts';
 import { KINDS, type Kind, KubeError, type ObjectKey } from '../kube/kube-client.ts';
 import { type Listener, ObjectCache } from '../kube/object-cache.ts';
 import { keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { ALL_CLUSTERS, type ObjectSource, OWNED_KINDS, pruneNode } from './cluster-objects.ts';
+import type { OptionalWatchesOptions } from './optional-watches.ts';
 
-export interface WatchesOptions {
-  readonly api: ApiServer;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly observer: Observer;
-  /** Empty for all namespaces. */
-  readonly namespaces: readonly string[];
+export interface WatchesOptions extends OptionalWatchesOptions {
   readonly mayReadNodes: boolean;
   /** Called when an object of this cluster changes. */
   readonly onChange: (key: ObjectKey) => void;

@@ -5,13 +5,12 @@
 // - The number of distinct events per object and reason is limited. A message that contains a
 //   changing number could otherwise fill etcd or crowd out other reasons.
 
-import type { Clock, Timer } from '../../lib/kernel/clock.ts';
-import { formatTime } from '../../lib/kernel/clock.ts';
-import type { Observer } from '../../lib/kernel/observer.ts';
-import type { Random } from '../../lib/kernel/random.ts';
+import { formatTime, type Timer } from '../../lib/kernel/clock.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
 import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import type { ProcessPorts } from '../kube/process-ports.ts';
 
 export interface EventInput {
   readonly about: KubeObject;
@@ -24,11 +23,8 @@ export interface EventInput {
   readonly action?: string;
 }
 
-export interface EventRecorderOptions {
+export interface EventRecorderOptions extends ProcessPorts {
   readonly api: Pick<KubeClient, 'apply'>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly observer: Observer;
   /** The operator replica that reports the events. */
   readonly identity: string;
 }
@@ -36,7 +32,7 @@ export interface EventRecorderOptions {
 interface Series {
   readonly about: string;
   readonly event: KubeObject;
-  readonly beganAt: number;
+
   count: number;
   lastAt: number;
   lastTime: string;
@@ -79,7 +75,7 @@ export class EventRecorder {
     } else if (this.#hasCapacity(object)) {
       const lastTime = this.#time();
       const event = this.#eventOf(input, lastTime);
-      const times = { beganAt: now, lastAt: now, lastTime, writtenAt: now };
+      const times = { lastAt: now, lastTime, writtenAt: now };
       const series = { about: object, event, count: 1, timer: undefined, ...times };
       this.#series.set(id, series);
       this.#write(series);
@@ -141,7 +137,7 @@ export class EventRecorder {
       try {
         await api.apply({ ...event, ...repeated });
       } catch (error) {
-        const text = error instanceof Error ? error.message : String(error);
+        const text = messageOf(error);
         observer.log.warn({ event: event.metadata.name, error: text }, 'Cannot write an event');
         if (this.#isClosed) this.#unwritten.clear();
       }

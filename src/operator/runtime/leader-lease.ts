@@ -11,19 +11,16 @@
 //   because nothing proves that its predecessor has exited.
 // - Losing the Lease is final. The process must exit, because work may still be in flight.
 
-import { type Clock, formatTime, sleep, type Timer } from '../../lib/kernel/clock.ts';
-import type { Observer } from '../../lib/kernel/observer.ts';
+import { formatTime, sleep, type Timer } from '../../lib/kernel/clock.ts';
 import { unlessAborted } from '../../lib/kernel/promised.ts';
-import { between, type Random } from '../../lib/kernel/random.ts';
+import { between } from '../../lib/kernel/random.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { KINDS, KubeError, type ObjectKey } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import type { ProcessPorts } from '../kube/process-ports.ts';
 
-export interface LeaderLeaseOptions {
+export interface LeaderLeaseOptions extends ProcessPorts {
   readonly api: Pick<ApiServer, 'get' | 'create' | 'replace'>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly observer: Observer;
   readonly lease: ObjectKey;
   /** The human-readable part of the holder identity. */
   readonly identity: string;

@@ -10,17 +10,13 @@
 // The queue needs no size limit, because there are never more keys than objects.
 
 import { AssertionError } from '../../lib/kernel/assert.ts';
-import type { Clock, Timer } from '../../lib/kernel/clock.ts';
-import type { Observer } from '../../lib/kernel/observer.ts';
-import type { Random } from '../../lib/kernel/random.ts';
+import type { Timer } from '../../lib/kernel/clock.ts';
 import { nextBackoffMs } from '../../lib/retry/backoff.ts';
 import { KubeError } from '../kube/kube-client.ts';
+import type { ProcessPorts } from '../kube/process-ports.ts';
 
-export interface WorkQueueOptions {
+export interface WorkQueueOptions extends ProcessPorts {
   readonly work: (key: string) => Promise<void>;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly observer: Observer;
   readonly parallelMax?: number;
 }
 
@@ -138,9 +134,10 @@ export class WorkQueue {
     const backoff = { firstMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_MS_MAX, round };
     const wantedMs = error instanceof KubeError ? (error.retryAfterMs ?? 0) : 0;
     const pauseMs = Math.max(nextBackoffMs(random, backoff), wantedMs);
-    const text = error instanceof Error ? error.message : String(error);
+
     // API server errors are routine, so they are only warnings.
-    if (error instanceof KubeError) observer.log.warn({ key, pauseMs, error: text }, FAILED);
+    if (error instanceof KubeError)
+      observer.log.warn({ key, pauseMs, error: error.message }, FAILED);
     else observer.log.error({ key, pauseMs, err: error }, FAILED);
     this.addAfter(key, pauseMs);
   }
