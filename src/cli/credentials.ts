@@ -8,7 +8,7 @@ import { buffer } from 'node:stream/consumers';
 import { isBearerToken, TOKEN_LENGTH_MAX } from '../lib/kernel/bearer-token.ts';
 import { type KeyPair, keyPairProblem } from '../lib/tls/pem.ts';
 import { readOptionalPem, readTrusted } from './certs/certificate-files.ts';
-import { CliError } from './exit-codes.ts';
+import { CliError, usageError } from './exit-codes.ts';
 import { textOf } from './file-text.ts';
 import type { Environment } from './output/terminal.ts';
 
@@ -25,7 +25,7 @@ export async function findToken(
 ): Promise<Current<string> | undefined> {
   const { MKV_TOKEN: text, MKV_TOKEN_FILE: file } = environment;
   if (tokenFile === undefined && text && file) {
-    throw new CliError('usage', 'Both MKV_TOKEN and MKV_TOKEN_FILE are set: unset one');
+    throw usageError('Both MKV_TOKEN and MKV_TOKEN_FILE are set: unset one');
   }
   const path = tokenFile ?? (file || undefined);
   if (path === undefined) {
@@ -66,7 +66,7 @@ async function readToken(path: string): Promise<string> {
     text = textOf(bytes);
   } catch (error) {
     const reason = CliError.from(error).message;
-    throw new CliError('usage', `Cannot read the token file ${path}: ${reason}`);
+    throw usageError(`Cannot read the token file ${path}: ${reason}`);
   }
   return toToken(text, { source: `The token file ${path}` });
 }
@@ -75,7 +75,7 @@ function toToken(text: string, { source }: { readonly source: string }): string 
   const token = text.trim();
   if (isBearerToken(token)) return token;
   const problem = token === '' ? 'is empty' : 'must contain one token and nothing else';
-  throw new CliError('usage', `${source} ${problem}`);
+  throw usageError(`${source} ${problem}`);
 }
 
 async function readKeyPair(directory: string): Promise<KeyPair | undefined> {
@@ -84,9 +84,9 @@ async function readKeyPair(directory: string): Promise<KeyPair | undefined> {
   if (cert === undefined && key === undefined) return undefined;
   const names = { cert: join(directory, 'tls.crt'), key: join(directory, 'tls.key') };
   if (cert === undefined || key === undefined) {
-    throw new CliError('usage', `${cert === undefined ? names.cert : names.key} does not exist`);
+    throw usageError(`${cert === undefined ? names.cert : names.key} does not exist`);
   }
   const problem = keyPairProblem({ cert, key }, names);
   if (problem === undefined) return { cert, key };
-  throw new CliError('usage', problem);
+  throw usageError(problem);
 }

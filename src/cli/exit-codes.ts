@@ -64,6 +64,10 @@ export class CliError extends Error {
   }
 }
 
+export function usageError(text: string): CliError {
+  return new CliError('usage', text);
+}
+
 /** A child process did the work and printed its own messages. `mkv` exits with its code. */
 export class ProgramEnded extends Error {
   override readonly name = 'ProgramEnded';

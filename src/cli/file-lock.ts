@@ -7,6 +7,7 @@
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
+import { ignoring } from '../lib/kernel/error-text.ts';
 
 const SQLITE_BUSY = 5;
 /** An attempt fails only if another process releases the lock at the same moment. */
@@ -51,13 +52,6 @@ async function loadSqlite(): Promise<Sqlite | undefined> {
 
 async function inodeOf(path: string): Promise<bigint | undefined> {
   return (await stat(path, { bigint: true }).catch(ignoring('ENOENT')))?.ino;
-}
-
-function ignoring(code: string): (error: unknown) => undefined {
-  return (error) => {
-    if (error instanceof Error && 'code' in error && error.code === code) return undefined;
-    throw error;
-  };
 }
 
 function lock(path: string, sqlite: Sqlite): DatabaseSync | undefined {

@@ -4,13 +4,14 @@
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { systemCodeOf } from '../lib/kernel/error-text.ts';
 
 /** Returns whether the directory is new. `mode` applies only then, and not to its parents. */
 export async function makeDirectory(path: string, mode?: number): Promise<boolean> {
   try {
     await mkdir(path, { mode });
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined;
+    const code = systemCodeOf(error);
     if (code === 'EEXIST') return false;
     const parent = dirname(path);
     if (code !== 'ENOENT' || parent === path || existsSync(parent)) throw error;

@@ -3,7 +3,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
-import { CliError } from './exit-codes.ts';
+import { usageError } from './exit-codes.ts';
 import type { Environment } from './output/terminal.ts';
 
 const UNREADABLE = '\ufffd';
@@ -14,8 +14,7 @@ const UNREADABLE = '\ufffd';
 export function requireText(argv: readonly string[], isOriginal: () => boolean): void {
   const unreadable = argv.find((argument) => argument.includes(UNREADABLE));
   if (unreadable === undefined || isOriginal()) return;
-  throw new CliError(
-    'usage',
+  throw usageError(
     `The argument ${JSON.stringify(unreadable)} contains U+FFFD, which replaces bytes that are not valid UTF-8. ` +
       'Pass a binary value on standard input (mkv set KEY - < FILE). For a binary key, use the HTTP API ' +
       'with percent-encoding (curl -T FILE http://127.0.0.1:8080/v1/kv/%E9)',

@@ -2,6 +2,7 @@
 
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { systemCodeOf } from '../lib/kernel/error-text.ts';
 import { isUnderNohup } from '../lib/telemetry/signals.ts';
 import { CliError } from './exit-codes.ts';
 
@@ -17,7 +18,7 @@ export function spawnCommand(
 }
 
 export function isMissingProgram(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT';
+  return systemCodeOf(error) === 'ENOENT';
 }
 
 export function describeStartFailure([program]: CommandLine, error: unknown): string {

@@ -14,7 +14,7 @@ import {
 } from '../../lib/api/admin/auth.ts';
 import type { Policy, Role, User } from '../../lib/auth/policy.ts';
 import { hasOwnRole, type UserGrants } from '../../lib/auth/user-changes.ts';
-import { MatrixError } from '../../lib/kernel/errors.ts';
+import { hasCode } from '../../lib/kernel/errors.ts';
 import { booleanIn } from '../../lib/kernel/json-reader.ts';
 import { checked, type JsonOf, listOf, type Shape } from '../../lib/kernel/json-shape.ts';
 import { type CommandContext, callerOf, type GlobalOptions } from '../command-context.ts';
@@ -134,5 +134,5 @@ export class AuthApi {
 
 /** A node of an older release cannot change a user and its role in one request. */
 function isUnknownField(error: unknown): boolean {
-  return error instanceof MatrixError && error.code === 'INVALID_ARGUMENT';
+  return hasCode(error, 'INVALID_ARGUMENT');
 }

@@ -7,7 +7,7 @@ import { nameProblem, type Permission } from '../../lib/auth/policy.ts';
 import { compareBytes, describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { stringIn } from '../../lib/kernel/json-reader.ts';
-import { bytesFromJson, bytesToJson } from '../output/byte-json.ts';
+import { bytesFromField, bytesToJson } from '../../lib/wire/byte-json.ts';
 
 export interface PermissionOptions {
   readonly read?: readonly string[];
@@ -80,7 +80,7 @@ export function permissionsIn(
     if (type === 'monitor' || type === 'admin') return [{ type }];
     if (type === 'keyspace') return [{ type, name: stringIn(json, 'name') }];
     if (type !== 'read' && type !== 'write') return [];
-    return [{ type, prefix: bytesFromJson(stringIn(json, 'prefix'), json.encoding) }];
+    return [{ type, prefix: bytesFromField(stringIn(json, 'prefix'), json.encoding) }];
   });
 }
 

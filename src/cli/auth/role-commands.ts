@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import { type Action, authApiOf } from './auth-api.ts';
 import { reportChange } from './change-report.ts';
@@ -85,7 +85,7 @@ async function runChange(
   const { terminal } = context;
   const permissions = permissionsOf(options);
   if (permissions.length === 0) {
-    throw new CliError('usage', 'Specify --read, --write, --keyspace, --monitor or --admin');
+    throw usageError('Specify --read, --write, --keyspace, --monitor or --admin');
   }
   const api = await authApiOf(options, context);
   const named = describePermissions(permissions);

@@ -4,7 +4,7 @@ import { type FileHandle, open, rm } from 'node:fs/promises';
 import { type Command, InvalidArgumentError } from 'commander';
 import type { ListedToken, NewToken } from '../../lib/api/admin/auth.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { formatTable, toSeconds } from '../output/table.ts';
 import { type AuthApi, authApiOf } from './auth-api.ts';
@@ -116,7 +116,7 @@ async function checkNewFile(path: string): Promise<void> {
 
 function openNew(path: string): Promise<FileHandle> {
   return open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'EEXIST') throw new CliError('usage', `${path} exists: use another --file`);
+    if (error.code === 'EEXIST') throw usageError(`${path} exists: use another --file`);
     throw new CliError('failed', `Cannot create ${path}: ${error.message}`);
   });
 }

@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError } from 'commander';
 import { SERVICE_ACCOUNT_PREFIX } from '../../lib/auth/policy.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { toName } from './permissions.ts';
 
 export interface UserOptions {
@@ -25,7 +25,7 @@ export function addUserArgument(command: Command): Command {
 export function userOf(name: string | undefined, { serviceAccount }: UserOptions): string {
   const user = name ?? serviceAccount;
   if (user !== undefined && (name === undefined || serviceAccount === undefined)) return user;
-  throw new CliError('usage', 'Specify either a user name or --service-account NAMESPACE/NAME');
+  throw usageError('Specify either a user name or --service-account NAMESPACE/NAME');
 }
 
 function toServiceAccountUser(text: string): string {

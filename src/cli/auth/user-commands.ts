@@ -10,7 +10,7 @@ import {
   type UserGrants,
 } from '../../lib/auth/user-changes.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import { authApiOf } from './auth-api.ts';
 import { reportChange } from './change-report.ts';
@@ -67,10 +67,7 @@ export function addUserCommands(program: Command, context: CommandContext): void
       const roles = options.role ?? [];
       const change = { name: userOf(name, options), roles, permissions: permissionsOf(options) };
       if (verb !== 'add' && describeChange(change) === '') {
-        throw new CliError(
-          'usage',
-          'Specify --role, --read, --write, --keyspace, --monitor or --admin',
-        );
+        throw usageError('Specify --role, --read, --write, --keyspace, --monitor or --admin');
       }
       return run(change, options, context);
     });
@@ -160,8 +157,7 @@ function checkDirectGrant(
     (existing) => !permissions.some((wanted) => covers(wanted, existing)),
   );
   if (extra.length === 0) return;
-  throw new CliError(
-    'usage',
+  throw usageError(
     `A role ${name} already exists, and would also grant ${describePermissions(extra)}: confirm that with --role ${name}, or delete the role`,
   );
 }
@@ -242,8 +238,7 @@ function holdersOf(users: readonly User[], role: string): readonly string[] {
 function rejectSharedRole(users: readonly User[], name: string): void {
   const other = holdersOf(users, name).find((holder) => holder !== name);
   if (other === undefined) return;
-  throw new CliError(
-    'usage',
+  throw usageError(
     `The direct permissions of ${name} belong to the role ${name}, which user ${other} has too: change it with \`mkv role\`, or use another role`,
   );
 }

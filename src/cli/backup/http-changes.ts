@@ -7,11 +7,9 @@ import {
 } from '../../lib/api/keyspace/change-service.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { WaitLimit } from '../../lib/kernel/budget.ts';
-import { view } from '../../lib/kernel/bytes.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
-import { parseObject } from '../../lib/kernel/json-reader.ts';
 import { checked } from '../../lib/kernel/json-shape.ts';
-import { decode } from '../http/api.ts';
+import { decode, decodeJson } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
 import { explainMissingRoute } from '../http/http-attempt.ts';
 import { stickyCaller } from '../http/http-caller.ts';
@@ -28,7 +26,7 @@ export function httpChangeService(target: Target, clock: Pick<Clock, 'now'>): Ch
   return {
     head: async (name, limit) => {
       const body = await get(name, 'head', limit);
-      return decode(() => checked(parseObject(view(body).toString('utf8')), KEYSPACE_HEAD));
+      return decodeJson(body, (json) => checked(json, KEYSPACE_HEAD));
     },
     read: async ({ name, from, lastRevision }, limit) => {
       const query = `revision=${from.revision}&skip=${from.subRevision}&last=${lastRevision}`;

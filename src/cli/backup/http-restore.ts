@@ -6,10 +6,11 @@ import { toBase64 } from '../../lib/backup/api/base64.ts';
 import type { CallOptions } from '../../lib/backup/api/call-options.ts';
 import { policyToJson } from '../../lib/backup/api/policy-json.ts';
 import type { RestoreService, RestoreStatus } from '../../lib/backup/api/restore-service.ts';
-import { toHex, view } from '../../lib/kernel/bytes.ts';
+import { view } from '../../lib/kernel/bytes.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { type JsonObject, numberIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
+import { percentEncoded } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
 import { stickyCaller } from '../http/http-caller.ts';
 
@@ -32,7 +33,8 @@ export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): R
     },
     load: (backupId, entries, options) => post(pathOf('load', backupId), entries, options),
     count: async (backupId, { start, end }, options) => {
-      const path = `${pathOf('count', backupId)}&start=${escaped(start)}&end=${escaped(end)}`;
+      const range = `start=${percentEncoded(start)}&end=${percentEncoded(end)}`;
+      const path = `${pathOf('count', backupId)}&${range}`;
       return decode(await call({ method: 'GET', path }, options), readCount);
     },
     loadPolicy: (backupId, policy, options) =>
@@ -51,10 +53,6 @@ function explainOlderNode(error: unknown): never {
 
 function pathOf(step: string, backupId: string): string {
   return `/v1/restore/${step}?backupId=${encodeURIComponent(backupId)}`;
-}
-
-function escaped(bytes: Uint8Array): string {
-  return toHex(bytes).replace(/../g, '%$&');
 }
 
 function readStatus(json: JsonObject): RestoreStatus {

@@ -11,10 +11,10 @@ import {
   parseSnapshot,
 } from '../../lib/backup/api/snapshot-codec.ts';
 import type { ClusterSnapshotService } from '../../lib/backup/api/snapshot-service.ts';
-import { toHex, view } from '../../lib/kernel/bytes.ts';
+import { view } from '../../lib/kernel/bytes.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { decode } from '../http/api.ts';
+import { decode, percentEncoded } from '../http/api.ts';
 import { type Target, unreachableError } from '../http/endpoints.ts';
 import {
   type ApiRequest,
@@ -33,69 +33,60 @@ export function httpSnapshotService(
   target: Target,
   clock: Clock = new SystemClock(),
 ): ClusterSnapshotService {
-  const nodes = new Nodes(target, clock);
+  const call = rotatingCaller(target, clock);
   const pathOf = (id: string): string => `${PATH}/${encodeURIComponent(id)}`;
   return {
     create: async ({ isPerShard, pauseMaxMs }, options) => {
       const body = JSON.stringify({ perShard: isPerShard, pauseMaxMs });
       const headers = { [ACCEPT_KEYSPACES_HEADER]: 'true' };
-      const response = await nodes
-        .call({ method: 'POST', path: PATH, headers, body }, options)
-        .catch(explainMissingRoute('PRECONDITION_FAILED', OLDER_RELEASE));
+      const response = await call({ method: 'POST', path: PATH, headers, body }, options).catch(
+        explainMissingRoute('PRECONDITION_FAILED', OLDER_RELEASE),
+      );
       return decode(() => parseSnapshot(view(response).toString('utf8')));
     },
     read: async ({ id, shardId, storeId, start }, options) => {
-      const query = `store=${storeId}&start=${toHex(start).replace(/../g, '%$&')}`;
+      const query = `store=${storeId}&start=${percentEncoded(start)}`;
       const path = `${pathOf(id)}/shards/${shardId}?${query}`;
       const headers = { [ACCEPT_TTLS_HEADER]: 'true' };
-      const response = await nodes.call({ method: 'GET', path, headers }, options);
+      const response = await call({ method: 'GET', path, headers }, options);
       return decode(() => decodePage(response));
     },
     renew: async (id, doneShardIds, options) => {
       for (let at = 0; at === 0 || at < doneShardIds.length; at += DONE_SHARDS_MAX) {
         const body = JSON.stringify({ doneShardIds: doneShardIds.slice(at, at + DONE_SHARDS_MAX) });
-        await nodes.call({ method: 'POST', path: `${pathOf(id)}/renew`, body }, options);
+        await call({ method: 'POST', path: `${pathOf(id)}/renew`, body }, options);
       }
     },
     release: async (id, options) => {
-      await nodes.call({ method: 'DELETE', path: pathOf(id) }, options);
+      await call({ method: 'DELETE', path: pathOf(id) }, options);
     },
   };
 }
 
-class Nodes {
-  readonly #target: Target;
-  readonly #clock: Clock;
+function rotatingCaller(target: Target, clock: Clock) {
+  const { ca, keyPair, token } = target;
   /** In the order in which they are tried. One that fails moves to the end. */
-  #endpoints: readonly string[];
-
-  constructor(target: Target, clock: Clock) {
-    this.#target = target;
-    this.#clock = clock;
-    this.#endpoints = target.endpoints;
-  }
-
-  async call(request: ApiRequest, { deadline, signal }: CallOptions): Promise<Uint8Array> {
-    const { ca, keyPair, token } = this.#target;
-    const endpoints = this.#endpoints;
+  let order = target.endpoints;
+  return async (request: ApiRequest, { deadline, signal }: CallOptions): Promise<Uint8Array> => {
+    const endpoints = order;
     const failures: Failure[] = [];
     for (const endpoint of endpoints) {
       // Leaves time for the next endpoint if this one hangs.
-      const totalMs = deadline - this.#clock.now();
+      const totalMs = deadline - clock.now();
       const shareMs = endpoint === endpoints.at(-1) ? totalMs : totalMs / 2;
       const timeoutMs = Math.max(ATTEMPT_MS_MIN, Math.ceil(shareMs));
       const options = { endpoint, ca, keyPair, token, timeoutMs, totalMs };
       const result = await attempt({ ...request, signal }, options);
       if ('status' in result) return result.body;
       // A node that responds may still be cut off from its peers.
-      this.#endpoints = [...this.#endpoints.filter((other) => other !== endpoint), endpoint];
+      order = [...order.filter((other) => other !== endpoint), endpoint];
       if (result.isFromNode === true && result.error.retry !== 'elsewhere') throw result.error;
       failures.push(result);
-      if (this.#clock.now() >= deadline) break;
+      if (clock.now() >= deadline) break;
     }
     const sent = failures.findLast(({ isSent }) => isSent)?.error;
-    if (sent === undefined) throw unreachableError(this.#target, failures);
+    if (sent === undefined) throw unreachableError(target, failures);
     // Every call may be repeated. A snapshot whose response was lost expires with its lease.
     throw new MatrixError('UNAVAILABLE', sent.text, { cause: sent });
-  }
+  };
 }

@@ -5,7 +5,7 @@ import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { type BackupKey, parseBackupKey } from '../../lib/backup/format/backup-key.ts';
 import { view } from '../../lib/kernel/bytes.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { expandHome } from './location.ts';
 
 const KEY_FILE_BYTES_MAX = 4096;
@@ -21,7 +21,7 @@ export async function readKeyFile(path: string): Promise<BackupKey> {
     const text = LOOKS_LIKE_A_KEY.test(path)
       ? '--key-file takes the name of a file that contains the key, not the key itself'
       : `Cannot use the key file ${path}: ${CliError.from(error).message}`;
-    throw new CliError('usage', text);
+    throw usageError(text);
   }
 }
 

@@ -4,7 +4,7 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { CliError } from '../exit-codes.ts';
+import { type CliError, usageError } from '../exit-codes.ts';
 
 export type Location =
   | { readonly type: 'directory'; readonly path: string }
@@ -33,7 +33,7 @@ export function parseLocation(text: string): Location {
 export function expandHome(path: string): string {
   if (!path.startsWith('~')) return path;
   if (/^~(?:$|[/\\])/.test(path)) return join(homedir(), path.slice(1));
-  throw new CliError('usage', `Cannot expand the ~ in ${path}: use the full path`);
+  throw usageError(`Cannot expand the ~ in ${path}: use the full path`);
 }
 
 function toBucket(path: string): Location {
@@ -66,5 +66,5 @@ function pathOfUrl(url: string): string {
 }
 
 function invalid(problem: string): CliError {
-  return new CliError('usage', `The location ${problem}`);
+  return usageError(`The location ${problem}`);
 }

@@ -3,7 +3,7 @@
 import type { Entry } from '../../lib/backup/api/entries.ts';
 import { compareBytes, describeBytes, equalBytes } from '../../lib/kernel/bytes.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
-import { bytesToJson } from '../output/byte-json.ts';
+import { bytesToJson } from '../../lib/wire/byte-json.ts';
 
 /** `missing`: only the backup has the key. The others compare its value with the live one. */
 type Difference = 'missing' | 'different' | 'equal';

@@ -8,7 +8,7 @@ import { openBackup } from '../../lib/backup/location/manifests.ts';
 import { type RestoreResult, restoreBackup } from '../../lib/backup/restore/restore-backup.ts';
 import { isFinal, MatrixError } from '../../lib/kernel/errors.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { Api } from '../http/api.ts';
 import { HttpCaller } from '../http/http-caller.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
@@ -45,16 +45,15 @@ export async function runRestore(options: RestoreOptions, context: CommandContex
   await withResultFile(options.resultFile, async () => {
     if (keyspace !== undefined) return await restoreOneKeyspace({ ...options, keyspace }, context);
     for (const [option, flag] of Object.entries(KEYSPACE_FLAGS)) {
-      if (option in options) throw new CliError('usage', `${flag} needs --keyspace`);
+      if (option in options) throw usageError(`${flag} needs --keyspace`);
     }
     if (prefix === '' && options.overwrite === true) {
-      throw new CliError('usage', 'The prefix is empty, so --overwrite would replace every key');
+      throw usageError('The prefix is empty, so --overwrite would replace every key');
     }
     const run = options.dryRun === true ? previewPrefix : restorePrefix;
     if (prefix !== undefined) return await run({ ...options, prefix }, context);
     if (options.overwrite !== true) return await restoreCluster(options, context);
-    const text = '--overwrite needs --prefix: a complete restore goes only into a new cluster';
-    throw new CliError('usage', text);
+    throw usageError('--overwrite needs --prefix: a complete restore goes only into a new cluster');
   });
 }
 

@@ -6,7 +6,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { S3Credentials, S3Settings } from '../../lib/backup/stores/s3-settings.ts';
 import { type TrustOptions, trustOptions } from '../../lib/tls/trust-anchors.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { textOf } from '../file-text.ts';
 import type { Environment } from '../output/terminal.ts';
 
@@ -36,11 +36,11 @@ export async function readS3Environment(
 function toEndpoint(text: string): string {
   const subject = 'The S3 endpoint (--s3-endpoint, AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL)';
   if (!/^\s*https?:\/\//i.test(text) || !URL.canParse(text)) {
-    throw new CliError('usage', `${subject} must be a URL such as https://s3.example.com:9000`);
+    throw usageError(`${subject} must be a URL such as https://s3.example.com:9000`);
   }
   const { username, password, search, hash, origin, pathname } = new URL(text);
   if (username || password || search || hash) {
-    throw new CliError('usage', `${subject} must not contain credentials or a query`);
+    throw usageError(`${subject} must not contain credentials or a query`);
   }
   return origin + pathname.replace(/\/+$/, '');
 }
@@ -51,7 +51,7 @@ function credentialsIn(variable: Variables): S3Credentials | undefined {
   const sessionToken = variable('AWS_SESSION_TOKEN');
   if (accessKeyId === undefined && secretAccessKey === undefined) return undefined;
   if (accessKeyId === undefined || secretAccessKey === undefined) {
-    throw new CliError('usage', 'Set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither');
+    throw usageError('Set both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or neither');
   }
   return { accessKeyId, secretAccessKey, ...(sessionToken !== undefined && { sessionToken }) };
 }
@@ -64,6 +64,6 @@ async function readBundle(path: string): Promise<TrustOptions> {
     return trustOptions(pem);
   } catch (error) {
     const reason = CliError.from(error).message;
-    throw new CliError('usage', `Cannot read a PEM certificate from AWS_CA_BUNDLE: ${reason}`);
+    throw usageError(`Cannot read a PEM certificate from AWS_CA_BUNDLE: ${reason}`);
   }
 }

@@ -11,7 +11,7 @@ import { S3Error } from '../../lib/backup/stores/s3-errors.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import type { CommandContext } from '../command-context.ts';
-import { CliError, EXIT_CODES } from '../exit-codes.ts';
+import { CliError, EXIT_CODES, usageError } from '../exit-codes.ts';
 import { listenForInterrupts } from '../interrupts.ts';
 import { Progress } from '../output/progress.ts';
 import { readKeyFile } from './key-file.ts';
@@ -115,10 +115,7 @@ async function openStore(
   const location = parseLocation(options.location);
   if (location.type === 'directory') {
     if (options.s3Endpoint !== undefined) {
-      throw new CliError(
-        'usage',
-        '--s3-endpoint needs a location of the form s3://BUCKET[/PREFIX]',
-      );
+      throw usageError('--s3-endpoint needs a location of the form s3://BUCKET[/PREFIX]');
     }
     if (!creates) await requireDirectory(location.path);
     return new DirectoryStore({ path: location.path, random });
@@ -144,5 +141,5 @@ async function requireDirectory(path: string): Promise<void> {
   });
   if (stats?.isFile() !== true) return;
   const text = `${path} is a file, not a directory of backups. To load an export, use \`mkv import\``;
-  throw new CliError('usage', text);
+  throw usageError(text);
 }

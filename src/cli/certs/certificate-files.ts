@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { reasonOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
 import { readPem } from '../../lib/tls/directory.ts';
 import { certificateError, certificatesIn } from '../../lib/tls/pem.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { makeDirectory } from '../make-directory.ts';
 
 type FileName = 'ca.crt' | 'ca.key' | 'tls.crt' | 'tls.key';
@@ -39,8 +39,7 @@ export async function readTrusted(directory: string): Promise<string> {
     pem === undefined
       ? 'does not exist'
       : `is not a list of PEM certificates${certificateError(pem)}`;
-  throw new CliError(
-    'usage',
+  throw usageError(
     `${join(directory, 'ca.crt')} ${problem}: --tls-dir must name a directory with the cluster's ca.crt`,
   );
 }

@@ -13,7 +13,7 @@ import {
   parseInteger,
   printJson,
 } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { readOptionalPem } from './certificate-files.ts';
 import {
   type Authority,
@@ -57,7 +57,7 @@ export function addCertsCommand(program: Command, context: CommandContext): void
     .addHelpText('after', HELP)
     .hook('preAction', () => {
       if (program.opts<GlobalOptions>().tlsDir === undefined) return;
-      throw new CliError('usage', '--tls-dir does not apply to `mkv certs`: use --dir');
+      throw usageError('--tls-dir does not apply to `mkv certs`: use --dir');
     });
   certs
     .command('authority')
@@ -138,13 +138,15 @@ async function runAuthority(
 ): Promise<void> {
   const { dir: directory, days, force } = options;
   if ((await readOptionalPem(directory, 'tls.key')) !== undefined) {
-    throw usage(
+    throw usageError(
       `${directory} is a node's directory, which must not hold ca.key: use another --dir`,
     );
   }
   for (const name of force === true ? [] : (['ca.key', 'ca.crt'] as const)) {
     if ((await readOptionalPem(directory, name)) === undefined) continue;
-    throw usage(`${join(directory, name)} exists: use another --dir, or replace it with --force`);
+    throw usageError(
+      `${join(directory, name)} exists: use another --dir, or replace it with --force`,
+    );
   }
   const { certificate } = await writeAuthority(directory, days);
   const { subject } = certificate;
@@ -165,7 +167,7 @@ async function runIssue(
   const authority = await readAuthority(options.authority);
   if ((await readOptionalPem(directory, 'ca.key')) !== undefined) {
     const holder = hosts.length === 0 ? 'client' : 'node';
-    throw usage(
+    throw usageError(
       `${directory} holds an authority's key, which no ${holder} may get: use another --dir`,
     );
   }
@@ -188,11 +190,11 @@ async function keyToKeep(
 ): Promise<string | undefined> {
   const key = await readOptionalPem(directory, 'tls.key');
   if (force !== true && (key ?? (await readOptionalPem(directory, 'tls.crt'))) !== undefined) {
-    throw usage(`${directory} already holds a certificate or a key: renew it with --force`);
+    throw usageError(`${directory} already holds a certificate or a key: renew it with --force`);
   }
   if (key === undefined || newKey === true) return undefined;
   if (toPrivateKey(key) !== undefined) return key;
-  throw usage(`${join(directory, 'tls.key')} is not a P-256 key: replace it with --new-key`);
+  throw usageError(`${join(directory, 'tls.key')} is not a P-256 key: replace it with --new-key`);
 }
 
 /** An existing ca.crt is never replaced, because it lists two authorities during a rotation. */
@@ -200,15 +202,11 @@ async function hasTrustedFile(directory: string, authority: Authority): Promise<
   const trusted = await readOptionalPem(directory, 'ca.crt');
   if (trusted === undefined) return false;
   if (certificatesIn(trusted).some(({ raw }) => raw.equals(authority.certificate.raw))) return true;
-  throw usage(
+  throw usageError(
     `${join(directory, 'ca.crt')} does not list the authority in ${authority.directory}, so the nodes would reject the certificate: ` +
       'pass the current authority with --authority. Only if this one is new, and never if it was replaced, ' +
       `first append ${join(authority.directory, 'ca.crt')} to the ca.crt of every node and client`,
   );
-}
-
-function usage(text: string): CliError {
-  return new CliError('usage', text);
 }
 
 function daysOption(days: number): Option {

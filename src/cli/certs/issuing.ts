@@ -10,7 +10,7 @@ import {
   nodeUri,
 } from '../../lib/tls/identity.ts';
 import { certificatesIn, privateKeyIn } from '../../lib/tls/pem.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { readOptionalPem, writePems } from './certificate-files.ts';
 
 export const DAY_MS = 86_400_000;
@@ -51,8 +51,7 @@ export async function readAuthority(directory: string): Promise<Authority> {
   const trusted = await readOptionalPem(directory, 'ca.crt');
   const key = await readOptionalPem(directory, 'ca.key');
   if (trusted === undefined || key === undefined) {
-    throw new CliError(
-      'usage',
+    throw usageError(
       `There is no authority (ca.crt and ca.key) in ${directory}: create one with \`mkv certs authority\`, or specify another with --authority`,
     );
   }
@@ -60,8 +59,7 @@ export async function readAuthority(directory: string): Promise<Authority> {
   const certificate =
     privateKey && certificatesIn(trusted).find((one) => one.ca && one.checkPrivateKey(privateKey));
   if (certificate !== undefined) return { directory, certificate, key, trusted };
-  throw new CliError(
-    'usage',
+  throw usageError(
     `${join(directory, 'ca.key')} is not the unencrypted P-256 key of an authority in ca.crt: use a directory from \`mkv certs authority\``,
   );
 }
@@ -104,8 +102,7 @@ export async function writeCertificate(
   const { uri, commonName, hosts } = subject;
   const { certificate } = authority;
   if (dateProblem(certificate, Date.now()) !== undefined) {
-    throw new CliError(
-      'usage',
+    throw usageError(
       `The authority in ${authority.directory} is valid only from ${certificate.validFrom} to ${certificate.validTo}: check the clock, or create a new one with \`mkv certs authority\``,
     );
   }

@@ -10,7 +10,7 @@ import { formatLeaseId } from '../../lib/api/kv/lease-id.ts';
 import type { RangeCheck } from '../../lib/api/kv/reads.ts';
 import { assert } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { numberIn, objectsIn, parseObject } from '../../lib/kernel/json-reader.ts';
+import { numberIn, objectsIn } from '../../lib/kernel/json-reader.ts';
 import { batchResultToJson, parseBatch } from '../../node/server/routes/input/batch-json.ts';
 import {
   type CommandContext,
@@ -18,8 +18,8 @@ import {
   type GlobalOptions,
   printJson,
 } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
-import { decode } from '../http/api.ts';
+import { CliError, usageError } from '../exit-codes.ts';
+import { decodeJson } from '../http/api.ts';
 import { withClient } from '../key-client.ts';
 import { readLimited } from '../limited-input.ts';
 
@@ -88,8 +88,7 @@ async function postBody(
 ): Promise<Applied> {
   const caller = await callerOf(options, context);
   const response = await caller.call({ method: 'POST', path: '/v1/batch', body });
-  return decode(() => {
-    const json = parseObject(Buffer.from(response.body).toString());
+  return decodeJson(response.body, (json) => {
     return { json, versions: objectsIn(json, 'results').map((one) => numberIn(one, 'version')) };
   });
 }
@@ -108,10 +107,7 @@ async function readBatch(
     return { body, entries: parseBatch(body) };
   } catch (error) {
     if (error instanceof CliError) throw error;
-    throw new CliError(
-      'usage',
-      `Cannot read a batch from ${name}: ${MatrixError.from(error).text}`,
-    );
+    throw usageError(`Cannot read a batch from ${name}: ${MatrixError.from(error).text}`);
   }
 }
 

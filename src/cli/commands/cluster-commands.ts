@@ -5,11 +5,11 @@ import { type ListedStore, requestRateOf, type Shard } from '../../lib/api/admin
 import { selectFull } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import { describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
 import { describeObstacle } from '../../lib/kernel/cluster/shard-load.ts';
-import { MatrixError } from '../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../lib/kernel/errors.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
+import { bytesFromField } from '../../lib/wire/byte-json.ts';
 import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
-import { bytesFromJson } from '../output/byte-json.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import { describeDisk, findProblems, formatStatus } from './cluster-status.ts';
 import { checkRestore } from './restore-status.ts';
@@ -89,7 +89,7 @@ Examples:
 async function runShards(options: ShardsOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
   if (options.local === true && options.sortBy === 'load')
-    throw new CliError('usage', 'Only Prophet knows the load: omit --local to sort by it');
+    throw usageError('Only Prophet knows the load: omit --local to sort by it');
   const api = await apiOf(options, context);
   const listed = await api.shards({ isLocal: options.local === true });
   const rank = options.sortBy && SHARD_ORDERS[options.sortBy];
@@ -106,7 +106,7 @@ async function runShards(options: ShardsOptions, context: CommandContext): Promi
       `Shard ${id} is hot, and does not split: ${describeObstacle(load.splitObstacle)}`,
     );
     if (load.hotKey === undefined) continue;
-    const key = describeBytes(bytesFromJson(load.hotKey.key, load.hotKey.encoding));
+    const key = describeBytes(bytesFromField(load.hotKey.key, load.hotKey.encoding));
     terminal.note(`Its hottest key is ${key}`);
   }
 }
@@ -154,7 +154,7 @@ function boundCells({ start, end, encoding, keyspace }: Shard): readonly [string
   if (keyspace === '') return ['(reserved for keyspaces)', ''];
   if (keyspace !== undefined) return [`keyspace: ${keyspace}`, ''];
   const bound = (text: string, none: string): string =>
-    text === '' ? none : describeBytes(bytesFromJson(text, encoding));
+    text === '' ? none : describeBytes(bytesFromField(text, encoding));
   return [bound(start, '(first key)'), bound(end, '(no end)')];
 }
 
@@ -274,7 +274,7 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
 
 /** A user who checks the connection with `mkv status` must not take a denial for an outage. */
 function explainDenial(error: unknown): never {
-  if (!(error instanceof MatrixError && error.code === 'PERMISSION_DENIED')) throw error;
+  if (!hasCode(error, 'PERMISSION_DENIED')) throw error;
   const text = `The node responded and accepted your credentials, but they do not allow \`mkv status\`. ${error.text}`;
   throw new MatrixError(error.code, text, { cause: error });
 }

@@ -3,7 +3,7 @@
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';
 import { type KeysOptions, withClient, withKeyspace } from '../key-client.ts';
 
@@ -19,7 +19,7 @@ export async function runDeleteRange(
 ): Promise<void> {
   const { prefix, keyspace, dryRun = false } = options;
   if (prefix === '') {
-    throw new CliError('usage', 'The prefix is empty: to delete every key, use --all instead');
+    throw usageError('The prefix is empty: to delete every key, use --all instead');
   }
   const count = await (keyspace === undefined
     ? deleteNative(options, context)

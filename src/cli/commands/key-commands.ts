@@ -13,7 +13,7 @@ import {
   parseInteger,
   printJson,
 } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import {
   type KeysOptions,
   keyspaceOption,
@@ -92,10 +92,10 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
     .addHelpText('after', DELETE_EXAMPLES)
     .action((key: string | undefined, options: DeleteOptions) => {
       if ((key !== undefined) === (options.prefix !== undefined || options.all === true)) {
-        throw new CliError('usage', 'Specify exactly one of a key, --prefix PREFIX and --all');
+        throw usageError('Specify exactly one of a key, --prefix PREFIX and --all');
       }
       if (key === undefined) return runDeleteRange(options, context);
-      if (options.dryRun === true) throw new CliError('usage', '--dry-run needs --prefix or --all');
+      if (options.dryRun === true) throw usageError('--dry-run needs --prefix or --all');
       return runDelete(key, options, context);
     });
 }
@@ -177,13 +177,10 @@ async function runSet(
 
 function checkLifetime({ keyspace, ttl = 0, lease }: SetOptions): void {
   if (keyspace !== undefined && ttl % 1000 !== 0)
-    throw new CliError('usage', 'In a keyspace, --ttl takes whole seconds, such as 30s');
+    throw usageError('In a keyspace, --ttl takes whole seconds, such as 30s');
   if (lease === undefined || ETCD_LEASE_ID.test(lease) === (keyspace !== undefined)) return;
   const program = keyspace === undefined ? 'mkv' : 'etcdctl';
-  throw new CliError(
-    'usage',
-    `--lease is invalid. Use the id that \`${program} lease grant\` printed.`,
-  );
+  throw usageError(`--lease is invalid. Use the id that \`${program} lease grant\` printed.`);
 }
 
 function fromHex(text: string): bigint {

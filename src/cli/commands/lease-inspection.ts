@@ -4,6 +4,7 @@ import { type Command, Option } from 'commander';
 import type { LeaseStatus } from '../../client/connect.ts';
 import { describeBytes } from '../../lib/kernel/bytes.ts';
 import { formatDuration } from '../../lib/kernel/quantity.ts';
+import { bytesToJson } from '../../lib/wire/byte-json.ts';
 import {
   type CommandContext,
   type GlobalOptions,
@@ -12,7 +13,7 @@ import {
 } from '../command-context.ts';
 import { withClient } from '../key-client.ts';
 import { toLeaseId } from '../lifetime-options.ts';
-import { bytesToJson } from '../output/byte-json.ts';
+import { printList } from '../output/list-printer.ts';
 import { formatTable } from '../output/table.ts';
 
 interface ListOptions extends GlobalOptions {
@@ -20,8 +21,6 @@ interface ListOptions extends GlobalOptions {
 }
 
 const HEADS = ['NAME', 'TTL', 'REMAINING', 'ID'];
-/** Rows per printed table, which bounds the memory of a long list. */
-const TABLE_ROWS_MAX = 1000;
 
 export function addLeaseInspection(lease: Command, context: CommandContext): void {
   lease
@@ -49,23 +48,10 @@ async function runList(
   const { terminal } = context;
   const limit = options.limit === 0 ? Number.POSITIVE_INFINITY : options.limit;
   const isJson = options.output === 'json';
-  const rows: (readonly string[])[] = [];
-  let count = 0;
-  const printRows = (): void =>
-    terminal.out(formatTable(count <= TABLE_ROWS_MAX ? HEADS : [], rows.splice(0)));
-  const hasMore = await withClient(options, context, async (kv) => {
-    for await (const lease of kv.listLeases({ prefix, limit: limit + 1 })) {
-      if (count === limit) return true;
-      count += 1;
-      if (isJson) terminal.out(`${count === 1 ? '[' : ','}\n  ${JSON.stringify(toJson(lease))}`);
-      else if (rows.push(toRow(lease)) === TABLE_ROWS_MAX) printRows();
-      if ((await terminal.flush()) !== undefined) break;
-    }
-    return false;
-  });
-  if (isJson) terminal.out(count === 0 ? '[]\n' : '\n]\n');
-  else if (count === 0) terminal.note('No leases');
-  else if (rows.length > 0) printRows();
+  const list = { limit, isJson, heads: HEADS, toRow, toJson, none: 'No leases' };
+  const hasMore = await withClient(options, context, (kv) =>
+    printList(kv.listLeases({ prefix, limit: limit + 1 }), terminal, list),
+  );
   if (hasMore) terminal.note('There are more leases: use --limit 0 to list all');
 }
 

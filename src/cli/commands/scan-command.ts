@@ -2,18 +2,13 @@
 // pages in memory.
 
 import { type Command, Option } from 'commander';
-import type { CallOptions } from '../../client/connect.ts';
 import { describeBytes, intersectRanges, prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, parseInteger } from '../command-context.ts';
 import { type KeysOptions, keyspaceOption, withKeys } from '../key-client.ts';
-import type { Keys, StoredKey } from '../keys.ts';
 import { keyToJson } from '../output/key-json.ts';
-import { formatTable } from '../output/table.ts';
-import type { Terminal } from '../output/terminal.ts';
+import { printList } from '../output/list-printer.ts';
 
-/** Rows per printed table. Each table computes its own column widths. */
-const TABLE_ROWS_MAX = 1_000;
 const SHOWN_LENGTH_MAX = 60;
 
 interface ScanOptions extends KeysOptions {
@@ -62,91 +57,33 @@ async function runScan(
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
-  const keysOnly = options.keysOnly === true;
-  const printer =
-    options.output === 'json' ? jsonPrinter(terminal, keysOnly) : tablePrinter(terminal, keysOnly);
-  const hasMore = await withKeys(options, context, (kv, call) =>
-    eachItem({ kv, call, prefix, options }, async (item) => {
-      printer.item(item);
-      return (await terminal.flush()) === undefined;
-    }),
-  );
-  printer.finish();
-  if (hasMore) {
-    const shown =
-      options.limit === 1 ? 'Showing the first key' : `Showing the first ${options.limit} keys`;
-    terminal.note(`${shown}; there are more: use --limit 0 to list all`);
-  }
-}
-
-interface ItemScan {
-  readonly kv: Keys;
-  readonly call: CallOptions;
-  readonly prefix: string;
-  readonly options: ScanOptions;
-}
-
-/** Returns whether more keys exist beyond the limit. Stops early if `print` returns false. */
-async function eachItem(
-  { kv, call, prefix, options }: ItemScan,
-  print: (item: StoredKey) => Promise<boolean>,
-): Promise<boolean> {
-  const { limit, reverse = false, keysOnly = false, snapshot = false } = options;
+  const { reverse = false, keysOnly = false, snapshot = false } = options;
   const start = utf8(prefix);
   const range = intersectRanges(
     { start, end: prefixEnd(start) },
     { start: utf8(options.start), end: utf8(options.end) },
   );
-  const itemsMax = limit === 0 ? Number.POSITIVE_INFINITY : limit;
-  let count = 0;
+  const limit = options.limit === 0 ? Number.POSITIVE_INFINITY : options.limit;
   // Fetch one extra item to find out whether there are more.
-  const items = kv.scan({ ...range, ...call, reverse, keysOnly, snapshot, limit: itemsMax + 1 });
-  for await (const item of items) {
-    if (count === itemsMax) return true;
-    count += 1;
-    if (!(await print(item))) break;
+  const scan = { ...range, reverse, keysOnly, snapshot, limit: limit + 1 };
+  const hasMore = await withKeys(options, context, (kv, call) =>
+    printList(kv.scan({ ...scan, ...call }), terminal, {
+      limit,
+      isJson: options.output === 'json',
+      heads: keysOnly ? ['KEY', 'VERSION'] : ['KEY', 'VERSION', 'VALUE'],
+      toRow: ({ key, value, version }) => [
+        shown(key),
+        `${version}`,
+        ...(keysOnly ? [] : [shown(value)]),
+      ],
+      toJson: (item) => keyToJson(item, keysOnly),
+      none: 'No keys',
+    }),
+  );
+  if (hasMore) {
+    const first = limit === 1 ? 'key' : `${limit} keys`;
+    terminal.note(`Showing the first ${first}; there are more: use --limit 0 to list all`);
   }
-  return false;
-}
-
-interface Printer {
-  item(item: StoredKey): void;
-  finish(): void;
-}
-
-/** Prints one JSON array, with one element per line. */
-function jsonPrinter(terminal: Terminal, keysOnly: boolean): Printer {
-  let before = '[\n';
-  return {
-    item: (item) => {
-      terminal.out(`${before}  ${JSON.stringify(keyToJson(item, keysOnly))}`);
-      before = ',\n';
-    },
-    finish: () => terminal.out(before === '[\n' ? '[]\n' : '\n]\n'),
-  };
-}
-
-/** Buffers rows, because columns that shift every few lines are hard to read. */
-function tablePrinter(terminal: Terminal, keysOnly: boolean): Printer {
-  let heads = keysOnly ? ['KEY', 'VERSION'] : ['KEY', 'VERSION', 'VALUE'];
-  let rows: string[][] = [];
-  const flush = (): void => {
-    if (rows.length === 0) return;
-    terminal.out(formatTable(heads, rows));
-    heads = [];
-    rows = [];
-  };
-  return {
-    item: ({ key, value, version }) => {
-      const row = [shown(key), String(version)];
-      rows.push(keysOnly ? row : [...row, shown(value)]);
-      if (rows.length >= TABLE_ROWS_MAX) flush();
-    },
-    finish: () => {
-      flush();
-      if (heads.length > 0) terminal.note('No keys');
-    },
-  };
 }
 
 /** Formats bytes for a table cell and truncates long values. */

@@ -2,7 +2,7 @@
 // parser, so the action runs only if `server` is not the first argument.
 
 import type { Command } from 'commander';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 
 export function addServerCommand(program: Command): void {
   program
@@ -14,6 +14,6 @@ export function addServerCommand(program: Command): void {
     .helpOption(false)
     .allowUnknownOption()
     .action(() => {
-      throw new CliError('usage', 'No option may precede `server`: use `mkv server [options]`');
+      throw usageError('No option may precede `server`: use `mkv server [options]`');
     });
 }

@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { COUNTER_RULE, parseCounter } from '../../lib/api/kv/counters.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { withClient } from '../key-client.ts';
 import { toKeyTtl } from '../lifetime-options.ts';
 import { addConditions, applied, conditionOf, type WriteOptions } from './key-commands.ts';
@@ -64,7 +64,7 @@ export function addUpdateCommands(program: Command, context: CommandContext): vo
     .addHelpText('after', TOUCH_EXAMPLES)
     .action(async (key: string, options: TouchOptions) => {
       const ttlMs = options.permanent === true ? null : options.ttl;
-      if (ttlMs === undefined) throw new CliError('usage', 'Specify --ttl TIME or --permanent');
+      if (ttlMs === undefined) throw usageError('Specify --ttl TIME or --permanent');
       const result = await withClient(options, context, (kv, call) =>
         kv.touch(key, { ...call, ...conditionOf(options), ttlMs }),
       );

@@ -12,7 +12,7 @@ import {
   type GlobalOptions,
   printJson,
 } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { collectBundle, describeFailures } from './collect-bundle.ts';
 
 type DebugContext = CommandContext & { readonly version: string };
@@ -45,7 +45,7 @@ async function runBundle(
 ): Promise<void> {
   const { terminal, version } = context;
   if (file === '-' && terminal.isInteractive)
-    throw new CliError('usage', 'The archive is binary: redirect the output, or name a file');
+    throw usageError('The archive is binary: redirect the output, or name a file');
   const target = { ...(await endpointsOf(options, context)), timeoutMs: options.timeout };
   const bundle = await collectBundle(target);
   const { failures } = bundle;

@@ -17,8 +17,9 @@ import {
   type Split,
   STORE,
 } from '../../lib/api/admin/cluster.ts';
+import { toHex, view } from '../../lib/kernel/bytes.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
-import { parseObject, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
+import { type JsonObject, parseObject, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
 import { checked, type JsonOf, listOf, type Shape } from '../../lib/kernel/json-shape.ts';
 import { CliError } from '../exit-codes.ts';
 import type { ApiRequest } from './http-attempt.ts';
@@ -147,7 +148,16 @@ export async function callJson<S extends Shape>(
 }
 
 function parse<S extends Shape>(body: Uint8Array, shape: S): JsonOf<S> {
-  return decode(() => checked(parseObject(Buffer.from(body).toString('utf8')), shape));
+  return decodeJson(body, (json) => checked(json, shape));
+}
+
+export function decodeJson<T>(body: Uint8Array, read: (json: JsonObject) => T): T {
+  return decode(() => read(parseObject(view(body).toString())));
+}
+
+/** Escapes every byte, for a key in a query. */
+export function percentEncoded(bytes: Uint8Array): string {
+  return toHex(bytes).replace(/../g, '%$&');
 }
 
 /**

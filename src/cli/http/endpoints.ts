@@ -3,7 +3,7 @@
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { KeyPair } from '../../lib/tls/pem.ts';
 import type { Current } from '../credentials.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 
 /** All nodes of the default local cluster, so that commands work while one is down. */
 export const DEFAULT_ENDPOINTS =
@@ -44,13 +44,12 @@ export function parseEndpoints(text: string, requiresTls = false): readonly stri
   const endpoints = parts.map((part) => parseEndpoint(part, scheme));
   const plain = endpoints.find((endpoint) => !isHttps(endpoint));
   if (plain !== undefined && requiresTls) {
-    throw new CliError(
-      'usage',
+    throw usageError(
       `--endpoint ${plain} is plain text, but --tls-dir or MKV_TLS_DIR requires TLS: use https://`,
     );
   }
   if (endpoints.length <= ENDPOINTS_MAX) return endpoints;
-  throw new CliError('usage', `--endpoint has ${endpoints.length} addresses: use at most 64`);
+  throw usageError(`--endpoint has ${endpoints.length} addresses: use at most 64`);
 }
 
 export function isHttps(endpoint: string): boolean {
@@ -77,8 +76,7 @@ function parseEndpoint(text: string, scheme: 'http' | 'https'): string {
   const url = URL.canParse(full) ? new URL(full) : undefined;
   const isBareUrl = url?.search === '' && url.hash === '' && url.username === '';
   if (url === undefined || !isBareUrl || !['http:', 'https:'].includes(url.protocol)) {
-    throw new CliError(
-      'usage',
+    throw usageError(
       `--endpoint ${text} is not an address: use http://HOST:PORT, such as http://127.0.0.1:8080`,
     );
   }

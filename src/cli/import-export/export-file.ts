@@ -6,7 +6,8 @@ import { createHash } from 'node:crypto';
 import type { Stats } from 'node:fs';
 import { type FileHandle, lstat, open, rename, rm } from 'node:fs/promises';
 import { compareBytes } from '../../lib/kernel/bytes.ts';
-import { CliError } from '../exit-codes.ts';
+import { ignoring } from '../../lib/kernel/error-text.ts';
+import { usageError } from '../exit-codes.ts';
 import { type FileLock, tryLockFile } from '../file-lock.ts';
 import { InputError } from './input-error.ts';
 import { JsonLinesReader } from './json-lines.ts';
@@ -59,8 +60,7 @@ export class ExportFile implements AsyncDisposable {
     const partial = partialPathOf(options);
     const lock = await tryLockFile(`${partial}.lock`);
     if (lock === undefined) {
-      const text = `Another export is writing ${partial}: wait for it, or name another file`;
-      throw new CliError('usage', text);
+      throw usageError(`Another export is writing ${partial}: wait for it, or name another file`);
     }
     try {
       return new ExportFile(options, { ...(await openPartial(options)), lock });
@@ -108,11 +108,11 @@ async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
   const hasPartial = (await statsOf(partial)) !== undefined;
   if (resume && !hasPartial) {
     const text = `There is no incomplete export with this prefix to resume: ${partial} does not exist`;
-    throw new CliError('usage', text);
+    throw usageError(text);
   }
   if (hasPartial && !resume) {
     const text = `${partial} is an incomplete export: continue it with --resume, or start again with --force`;
-    if (!force && isResumable(options)) throw new CliError('usage', text);
+    if (!force && isResumable(options)) throw usageError(text);
     await rm(partial);
   }
   const earlier = resume ? await cutToCompleteLines(partial) : NO_EARLIER_PART;
@@ -132,19 +132,13 @@ async function checkReplaceable({ path, force }: ExportFileOptions): Promise<voi
   if (stats === undefined) return;
   // The rename would replace the device, pipe or link itself.
   if (!stats.isFile()) {
-    const text = `${path} is not a regular file: name a file, or redirect standard output`;
-    throw new CliError('usage', text);
+    throw usageError(`${path} is not a regular file: name a file, or redirect standard output`);
   }
-  if (force !== true) throw new CliError('usage', `${path} exists: replace it with --force`);
+  if (force !== true) throw usageError(`${path} exists: replace it with --force`);
 }
 
 async function statsOf(path: string): Promise<Stats | undefined> {
-  try {
-    return await lstat(path);
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
-    throw error;
-  }
+  return await lstat(path).catch(ignoring('ENOENT'));
 }
 
 /** Checks every line, because a crash of the machine can also corrupt earlier ones. */
@@ -171,7 +165,7 @@ async function cutToCompleteLines(path: string): Promise<EarlierPart> {
   } catch (error) {
     if (!(error instanceof InputError)) throw error;
     const problem = `Line ${reader.position + 1} of ${path} is invalid: ${error.message}`;
-    throw new CliError('usage', `${problem}. Start again with --force instead of --resume`);
+    throw usageError(`${problem}. Start again with --force instead of --resume`);
   }
   bytes -= reader.unfinishedBytes;
   await handle.truncate(bytes);

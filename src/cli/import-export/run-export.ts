@@ -3,11 +3,11 @@
 
 import { keyAfter, prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
+import { bytesToJson } from '../../lib/wire/byte-json.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { type KeysOptions, withKeys } from '../key-client.ts';
 import type { Keys } from '../keys.ts';
-import { bytesToJson } from '../output/byte-json.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
 import { type EarlierPart, ExportFile, isResumable, NO_EARLIER_PART } from './export-file.ts';
@@ -46,7 +46,7 @@ async function exportToFile(options: ExportOptions, context: CommandContext): Pr
   const { terminal } = context;
   const { file: path } = options;
   if (/\.gz$/i.test(path)) {
-    throw new CliError('usage', 'An export is not compressed: run `mkv export | gzip > FILE`');
+    throw usageError('An export is not compressed: run `mkv export | gzip > FILE`');
   }
   const totals = await withKeys(options, context, async (kv) => {
     await using file = await ExportFile.open({ ...options, path }).catch((error: unknown) => {
@@ -70,7 +70,7 @@ async function exportToFile(options: ExportOptions, context: CommandContext): Pr
 
 async function exportToOutput(options: ExportOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
-  if (options.resume === true) throw new CliError('usage', '--resume needs a file');
+  if (options.resume === true) throw usageError('--resume needs a file');
   let hasOutput = false;
   const append = async (text: string): Promise<void> => {
     hasOutput ||= text !== '';

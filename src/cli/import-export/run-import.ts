@@ -5,7 +5,7 @@ import { addAbortSignal, type Readable } from 'node:stream';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { type KeysOptions, withKeys } from '../key-client.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
@@ -51,7 +51,7 @@ async function openSource(file: string, terminal: Terminal): Promise<Source> {
     const totalBytes = stats.isFile() ? stats.size : undefined;
     return { stream: handle.createReadStream(), totalBytes };
   } catch (error) {
-    throw new CliError('usage', `Cannot read ${file}: ${CliError.from(error).message}`);
+    throw usageError(`Cannot read ${file}: ${CliError.from(error).message}`);
   }
 }
 
@@ -160,7 +160,7 @@ class Import {
     }
     const entry = `${unit === 'line' ? 'Line' : 'Entry'} ${position + 1}`;
     const subject = error.isInEntry ? entry : 'The input';
-    return new CliError('usage', `${subject} is invalid: ${error.message}`);
+    return usageError(`${subject} is invalid: ${error.message}`);
   }
 
   #printWarnings(): void {

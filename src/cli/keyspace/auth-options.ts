@@ -6,7 +6,7 @@ import { reasonOf } from '../../lib/kernel/error-text.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import { readPem } from '../../lib/tls/directory.ts';
 import { certificateError, certificatesIn } from '../../lib/tls/pem.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import type { Terminal } from '../output/terminal.ts';
 
 export interface AuthOptions {
@@ -39,12 +39,12 @@ export async function authSettingsOf({ etcdAuth, clientCa }: AuthOptions): Promi
 /** Encodes the certificates anew, because the file may hold a private key too. */
 async function readAuthorities(path: string): Promise<string> {
   const pem = await readPem(path).catch((error: unknown) => {
-    throw new CliError('usage', `Cannot read --client-ca ${path}: ${reasonOf(error)}`);
+    throw usageError(`Cannot read --client-ca ${path}: ${reasonOf(error)}`);
   });
   const authorities = certificatesIn(pem).filter(({ ca }) => ca);
   if (authorities.length > 0) return authorities.join('');
   const problem = `has no PEM certificate of an authority${certificateError(pem)}`;
-  throw new CliError('usage', `--client-ca ${path} ${problem}: pass the issuer's ca.crt`);
+  throw usageError(`--client-ca ${path} ${problem}: pass the issuer's ca.crt`);
 }
 
 export function warnAboutAuth(

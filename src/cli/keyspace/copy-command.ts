@@ -7,7 +7,7 @@ import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { Progress, type ProgressState } from '../output/progress.ts';
 import type { EtcdOptions } from './copy/etcd-target.ts';
@@ -88,9 +88,9 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
 async function runCopy(name: string, options: CopyOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
   const location = options.from ?? options.to;
-  if (location === undefined) throw new CliError('usage', 'Name the etcd with --from or --to');
+  if (location === undefined) throw usageError('Name the etcd with --from or --to');
   if (options.quietFor !== undefined && !options.follow)
-    throw new CliError('usage', '--quiet-for needs --follow');
+    throw usageError('--quiet-for needs --follow');
   checkKeyspaceName(name);
   // Each page survives a few minor GCs, for which V8 keeps doubling the young generation. The dead
   // buffers between two GCs grow with it. Another version of V8 may lack the flag.

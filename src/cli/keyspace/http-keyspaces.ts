@@ -15,11 +15,11 @@ import type {
   KeyspaceStatus,
 } from '../../lib/api/keyspace/keyspace-service.ts';
 import type { WaitLimit } from '../../lib/kernel/budget.ts';
-import { EMPTY, toHex, view } from '../../lib/kernel/bytes.ts';
+import { EMPTY } from '../../lib/kernel/bytes.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { type JsonObject, objectsIn, parseObject } from '../../lib/kernel/json-reader.ts';
-import { decode } from '../http/api.ts';
+import { objectsIn } from '../../lib/kernel/json-reader.ts';
+import { decode, decodeJson, percentEncoded } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
 import { type ApiRequest, explainMissingRoute } from '../http/http-attempt.ts';
 import { stickyCaller } from '../http/http-caller.ts';
@@ -37,11 +37,13 @@ export function httpKeyspaceService(
   const send = stickyCaller(target, clock);
   const call = (request: ApiRequest, limit: WaitLimit): Promise<Uint8Array> =>
     send(request, limit).catch(explainMissingRoute('UNSUPPORTED', OLDER_RELEASE));
+  const get = (path: string, limit: WaitLimit): Promise<Uint8Array> =>
+    call({ method: 'GET', path }, limit);
   const service: KeyspaceService = {
     list: async (limit) => {
       try {
-        const body = await call({ method: 'GET', path: PATH }, limit);
-        return decode(() => objectsIn(jsonOf(body), 'keyspaces').map(readKeyspaceStatus));
+        const body = await get(PATH, limit);
+        return decodeJson(body, (json) => objectsIn(json, 'keyspaces').map(readKeyspaceStatus));
       } catch (error) {
         // A cluster cannot have keyspaces while one of its nodes lacks them.
         if (error instanceof MatrixError && error.text === OLDER_RELEASE) return [];
@@ -50,16 +52,14 @@ export function httpKeyspaceService(
     },
     survey: async (limit) => {
       try {
-        const body = await call({ method: 'GET', path: `${PATH}?partial=true` }, limit);
-        return decode(() => readKeyspaceSurvey(jsonOf(body)));
+        return decodeJson(await get(`${PATH}?partial=true`, limit), readKeyspaceSurvey);
       } catch (error) {
         const { text } = MatrixError.from(error);
         if (text !== OLDER_RELEASE && !text.startsWith('Unknown parameter')) throw error;
         return { keyspaces: await service.list(limit), unavailable: [] };
       }
     },
-    status: async (name, limit) =>
-      statusOf(await call({ method: 'GET', path: pathOf(name) }, limit)),
+    status: async (name, limit) => statusOf(await get(pathOf(name), limit)),
     create: async ({ name, from, replace, ...settings }, limit) => {
       const source = from && { source: from.source, revision: from.revision };
       const body = JSON.stringify({
@@ -84,17 +84,17 @@ export function httpKeyspaceService(
       await call({ method: 'POST', path: `${pathOf(name)}/give-up` }, limit);
     },
     read: async ({ name, after }, limit) => {
-      const query = after && `?revision=${after.revision}&after=${escaped(after.lastKey)}`;
-      const body = await call({ method: 'GET', path: `${pathOf(name)}/keys${query ?? ''}` }, limit);
+      const query = after && `?revision=${after.revision}&after=${percentEncoded(after.lastKey)}`;
+      const body = await get(`${pathOf(name)}/keys${query ?? ''}`, limit);
       return decode(() => decodeKeyspacePage(body));
     },
     leases: async (name, limit) => {
-      const body = await call({ method: 'GET', path: `${pathOf(name)}/leases` }, limit);
+      const body = await get(`${pathOf(name)}/leases`, limit);
       return decode(() => decodeKeyspaceLeases(body));
     },
     // A cluster has no such users while one of its nodes lacks the route.
     users: (name, limit) =>
-      call({ method: 'GET', path: `${pathOf(name)}/users` }, limit).catch((error: unknown) => {
+      get(`${pathOf(name)}/users`, limit).catch((error: unknown) => {
         if (error instanceof MatrixError && error.text === OLDER_RELEASE) return EMPTY;
         throw error;
       }),
@@ -108,8 +108,8 @@ export function httpKeyspaceService(
       await call({ ...IDEMPOTENT_POST, path, body: encodeKeyspaceContent(content) }, limit);
     },
     readLoaded: async ({ name, source, lastKey }, limit) => {
-      const path = `${pathOf(name)}/loaded?source=${encodeURIComponent(source)}&after=${escaped(lastKey)}`;
-      const body = await call({ method: 'GET', path }, limit);
+      const path = `${pathOf(name)}/loaded?source=${encodeURIComponent(source)}&after=${percentEncoded(lastKey)}`;
+      const body = await get(path, limit);
       return decode(() => decodeKeyspacePage(body));
     },
     discard: async ({ name, source }, limit) => {
@@ -119,24 +119,18 @@ export function httpKeyspaceService(
     open: async ({ name, source, users = EMPTY }, limit) => {
       // An older node would ignore the body, and open the keyspace unprotected.
       if (users.length > 0)
-        await call({ method: 'GET', path: `${pathOf(name)}/users` }, limit).catch(
-          (error: unknown) => {
-            if (!(error instanceof MatrixError) || error.text !== OLDER_RELEASE) return;
-            throw new MatrixError(
-              'UNSUPPORTED',
-              'The users of a keyspace need cluster version 17: upgrade all nodes first',
-            );
-          },
-        );
+        await get(`${pathOf(name)}/users`, limit).catch((error: unknown) => {
+          if (!(error instanceof MatrixError) || error.text !== OLDER_RELEASE) return;
+          throw new MatrixError(
+            'UNSUPPORTED',
+            'The users of a keyspace need cluster version 17: upgrade all nodes first',
+          );
+        });
       const path = `${pathOf(name)}/open?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path, ...(users.length > 0 && { body: users }) }, limit);
     },
   };
   return service;
-}
-
-function escaped(key: Uint8Array): string {
-  return toHex(key).replace(/../g, '%$&');
 }
 
 /** A name such as `..` would otherwise select another route. */
@@ -150,10 +144,6 @@ function settingsIn(settings: Partial<KeyspaceSettings>): object {
   return { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps };
 }
 
-function jsonOf(body: Uint8Array): JsonObject {
-  return parseObject(view(body).toString('utf8'));
-}
-
 function statusOf(body: Uint8Array): KeyspaceStatus {
-  return decode(() => readKeyspaceStatus(jsonOf(body)));
+  return decodeJson(body, readKeyspaceStatus);
 }

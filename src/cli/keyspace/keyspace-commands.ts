@@ -12,7 +12,7 @@ import {
 } from '../../lib/api/keyspace/request-limits.ts';
 import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import type { Terminal } from '../output/terminal.ts';
 import {
@@ -231,7 +231,7 @@ async function runSet(name: string, options: SetOptions, context: CommandContext
   if (Object.keys(settings).length === 0) {
     const flags =
       '--quota, --retention, --max-request-bytes, --max-txn-ops, --etcd-auth, --client-ca or --read-only';
-    throw new CliError('usage', `Nothing to change: pass ${flags}`);
+    throw usageError(`Nothing to change: pass ${flags}`);
   }
   const { service, limit } = await keyspacesOf(options, context);
   const status = await service.configure({ name, ...settings }, limit());
@@ -250,7 +250,7 @@ function deletion(method: 'delete' | 'giveUp', context: CommandContext) {
     const { terminal } = context;
     checkKeyspaceName(name);
     if (options.yes !== true && (await askForName(name, terminal)) !== name)
-      throw new CliError('usage', `Nothing was deleted: type ${name} to confirm, or pass --yes`);
+      throw usageError(`Nothing was deleted: type ${name} to confirm, or pass --yes`);
     const { service, limit } = await keyspacesOf(options, context);
     await service[method](name, limit());
     if (options.output === 'json') return printJson(terminal, { name, deleted: true });

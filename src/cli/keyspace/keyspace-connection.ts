@@ -18,7 +18,7 @@ import {
 import { NotTlsError } from '../../lib/wire/tcp/connector.ts';
 import { trustOnly } from '../../lib/wire/tcp/server-trust.ts';
 import { headersFor } from '../../node/features/etcd/select-keyspace.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { isHttps, type Target, unreachableError } from '../http/endpoints.ts';
 import { RESPONSE_BYTES_MAX } from './range-pages.ts';
 
@@ -121,7 +121,7 @@ export class KeyspaceConnection implements Disposable {
 export function addressOf(endpoint: string): string {
   const { hostname, port, pathname } = new URL(endpoint);
   if (pathname === '/') return `${hostname}:${port || (isHttps(endpoint) ? 443 : 80)}`;
-  throw new CliError('usage', `This command uses gRPC, so ${endpoint} must not have a path`);
+  throw usageError(`This command uses gRPC, so ${endpoint} must not have a path`);
 }
 
 function connectFailure(text: string): MatrixError {

@@ -1,5 +1,6 @@
 // Reads a range of etcd's API at one revision, in pages of a bounded size.
 
+import { sizeOf } from '../../lib/api/keyspace/batches.ts';
 import { EMPTY, type KeyRange, keyAfter } from '../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import {
@@ -7,7 +8,7 @@ import {
   type RangeRequestInit,
   type RangeResponse,
 } from '../../lib/wire/gen/etcd/rpc_pb.ts';
-import { type Page, sizeOf } from './copy/copy.ts';
+import type { Page } from './copy/copy.ts';
 
 /** The default is all keys of the newest revision, in ascending order. */
 export interface RangeQuery extends Partial<KeyRange> {

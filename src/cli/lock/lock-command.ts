@@ -6,7 +6,7 @@ import type { Client, Lock } from '../../client/connect.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { formatDuration } from '../../lib/kernel/quantity.ts';
 import type { CommandContext, GlobalOptions } from '../command-context.ts';
-import { CliError, ProgramEnded } from '../exit-codes.ts';
+import { CliError, ProgramEnded, usageError } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';
 import { withClient } from '../key-client.ts';
 import { toLeaseTtl, toWait } from '../lifetime-options.ts';
@@ -73,7 +73,7 @@ export function addLockCommand(
       const options = command.optsWithGlobals<LockOptions>();
       const [first, ...rest] = words;
       if (options.show === true) {
-        if (first !== undefined) throw new CliError('usage', '--show takes no command');
+        if (first !== undefined) throw usageError('--show takes no command');
         return await showLock(name, options, context);
       }
       if (first === undefined) command.error("error: missing required argument 'command'");
@@ -81,7 +81,7 @@ export function addLockCommand(
       // Otherwise `mkv` would take the command's -e or -o as its own.
       if (!argv.slice(0, -commandLine.length).includes('--')) {
         const usage = 'mkv lock NAME -- COMMAND, or mkv lock --show NAME';
-        throw new CliError('usage', `Put -- before the command: ${usage}`);
+        throw usageError(`Put -- before the command: ${usage}`);
       }
       const run = { name, commandLine, options, context };
       throw new ProgramEnded(await withClient(options, context, (kv) => runLocked(kv, run)));

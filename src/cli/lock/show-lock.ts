@@ -2,9 +2,9 @@
 
 import type { LockStatus } from '../../client/connect.ts';
 import { describeKey } from '../../lib/api/kv/batches.ts';
+import { bytesToJson } from '../../lib/wire/byte-json.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { withClient } from '../key-client.ts';
-import { bytesToJson } from '../output/byte-json.ts';
 import { formatTable } from '../output/table.ts';
 
 export async function showLock(

@@ -7,7 +7,7 @@ import { type Client, connect } from '../../client/connect.ts';
 import { isFinal, MatrixError } from '../../lib/kernel/errors.ts';
 import type { Random } from '../../lib/kernel/random.ts';
 import type { CheckedNode, NodeSource } from '../../lib/verify/checked-node.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { Api } from '../http/api.ts';
 import { isHttps, type Security, type Target } from '../http/endpoints.ts';
 import { HttpCaller } from '../http/http-caller.ts';
@@ -66,8 +66,7 @@ export class LiveNodes implements NodeSource {
     const members = endpoints.filter((endpoint, index) => {
       const other = found[index];
       if (isExplicit && other !== undefined && other !== clusterId) {
-        throw new CliError(
-          'usage',
+        throw usageError(
           `${endpoint} belongs to cluster ${other}, but another endpoint belongs to ${clusterId}: specify nodes of one cluster`,
         );
       }

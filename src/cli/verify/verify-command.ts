@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../lib/kernel/quantity.ts';
 import { WORKLOAD_NAMES, type WorkloadName } from '../../lib/verify/invariants/workload-names.ts';
 import { type CommandContext, parseInteger } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { RUN_ID_PATTERN } from './run-id.ts';
 import type { VerifyOptions } from './run-verify.ts';
 
@@ -58,10 +58,7 @@ export function addVerifyCommand(program: Command, context: CommandContext): voi
     .action(async (options: VerifyOptions, command: Command) => {
       const given = REGISTER_OPTIONS.find((name) => command.getOptionValueSource(name) === 'cli');
       if (given !== undefined && options.workload?.includes('register') === false) {
-        throw new CliError(
-          'usage',
-          `--${given} applies to the register workload: add --workload register`,
-        );
+        throw usageError(`--${given} applies to the register workload: add --workload register`);
       }
       const { runVerify } = await import('./run-verify.ts');
       await runVerify(options, context);

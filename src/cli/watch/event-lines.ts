@@ -3,8 +3,8 @@
 
 import { isUtf8 } from 'node:buffer';
 import { toHex, view } from '../../lib/kernel/bytes.ts';
+import { bytesToJson } from '../../lib/wire/byte-json.ts';
 import type { Change } from '../keys.ts';
-import { bytesToJson } from '../output/byte-json.ts';
 
 /** `expire` needs a flag, because programs that read these lines expect `delete`. */
 export function textLine(event: Change, flags: { readonly showExpiry?: boolean }): string {
@@ -17,7 +17,7 @@ export function textLine(event: Change, flags: { readonly showExpiry?: boolean }
 /** With `token`, a reader can resume after this line even if `mkv` is killed. */
 export function jsonLine(event: Change, token: string | undefined): string {
   const { type, key, value, version, isInitial, isExpired } = event;
-  const bytes = bytesToJson(type === 'delete' ? { key } : { key, value });
+  const bytes = type === 'delete' ? bytesToJson({ key }) : bytesToJson({ key, value });
   const marks = { ...(isInitial && { initial: true }), ...(isExpired && { expired: true }) };
   return `${safeJson({ type, ...bytes, version, ...marks, token })}\n`;
 }

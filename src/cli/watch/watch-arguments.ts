@@ -1,7 +1,7 @@
 // Splits the operands of `mkv watch` into the watched keys and the command.
 
 import type { WatchedRange } from '../../client/connect.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import type { CommandLine } from '../user-command.ts';
 
 export function parseOperands(
@@ -13,15 +13,15 @@ export function parseOperands(
   const escaped = separator < 0 ? [] : argv.slice(separator + 1);
   const plain = operands.slice(0, operands.length - escaped.length);
   if ((prefix ?? start ?? end) !== undefined) {
-    if (plain.length > 0) throw new CliError('usage', `${ONE_RANGE}. ${SEPARATOR}`);
+    if (plain.length > 0) throw usageError(`${ONE_RANGE}. ${SEPARATOR}`);
     const keys = prefix === undefined ? { start: start ?? '', end: end ?? '' } : { prefix };
     return { keys, commandLine: toCommandLine(escaped) };
   }
   // A key that starts with a dash follows a `--` of its own.
   const words = plain.length > 0 && separator >= 0 ? [...plain, '--', ...escaped] : operands;
   const [key, next = '--', ...command] = words;
-  if (key === undefined) throw new CliError('usage', ONE_RANGE);
-  if (next !== '--') throw new CliError('usage', SEPARATOR);
+  if (key === undefined) throw usageError(ONE_RANGE);
+  if (next !== '--') throw usageError(SEPARATOR);
   return { keys: { key }, commandLine: toCommandLine(command) };
 }
 

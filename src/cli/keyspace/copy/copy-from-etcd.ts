@@ -1,7 +1,7 @@
 // Copies an etcd or its file into a new keyspace, which stays closed until it is complete. Each
 // attempt starts with an empty keyspace, because the etcd may no longer have the earlier keys.
 
-import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
+import { loadBatchesOf } from '../../../lib/api/keyspace/batches.ts';
 import {
   KEYSPACE_LOAD_ITEMS_MAX,
   type KeyspaceSettings,
@@ -12,7 +12,7 @@ import { raisedLimitsOf, requestLimitsOf } from '../../../lib/api/keyspace/reque
 import { aboveLostRevisions, revisionFloorAt } from '../../../lib/api/kv/version-floor.ts';
 import { toHex } from '../../../lib/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../lib/kernel/quantity.ts';
 import { generateBytes, type Random } from '../../../lib/kernel/random.ts';
 import { KeyspaceAuth } from '../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
@@ -21,8 +21,8 @@ import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
 import { CarriedUsers, type UsersOptions } from './carried-users.ts';
 import { checkSizes } from './compare-limits.ts';
-import { type CopyResult, type ImportSource, type SourceSummary, sizeOf, Tally } from './copy.ts';
-import { hasCode, ignore } from './etcd-client.ts';
+import { type CopyResult, type ImportSource, type SourceSummary, Tally } from './copy.ts';
+import { ignore } from './etcd-client.ts';
 
 export interface Copy<Etcd = ImportSource> extends UsersOptions {
   readonly name: string;
@@ -161,10 +161,8 @@ async function loadAll(load: Load): Promise<Tally> {
     const known = summary.size === undefined ? tally : { ...summary, ...summary.size };
     const indexBytes = known.keyBytes + (known.keys + leases) * INDEX_ENTRY_BYTES;
     checkQuota(load, { keys: known.keys, sizeBytes: known.sizeBytes, indexBytes });
-    for (const some of batchesOf(page.leases, LOAD_BATCH, () => 0))
-      await service.load({ name, source, leases: some, keys: [] }, limit());
-    for (const keys of batchesOf(page.keys, LOAD_BATCH, sizeOf))
-      await service.load({ name, source, leases: [], keys }, limit());
+    for (const batch of loadBatchesOf(page, LOAD_BATCH))
+      await service.load({ name, source, ...batch }, limit());
     load.onProgress({ done: tally.keys, total: summary.keys });
   }
   return tally;

@@ -1,12 +1,12 @@
 // Copies a keyspace into an empty etcd. An interrupted copy leaves a part of the keyspace's keys,
 // which a second run recognizes without a marker. At the end, it reads both sides again.
 
-import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
+import { batchesOf, sizeOf } from '../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceCursor, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { requestLimitsOf } from '../../../lib/api/keyspace/request-limits.ts';
 import { describeKey } from '../../../lib/api/kv/batches.ts';
 import { compareBytes } from '../../../lib/kernel/bytes.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { tooLargeForEtcd, warnIfEtcdAllowsLess } from './compare-limits.ts';
 import {
   type CopyResult,
@@ -15,11 +15,10 @@ import {
   isSameKey,
   type Page,
   type Server,
-  sizeOf,
   Tally,
 } from './copy.ts';
 import type { Copy } from './copy-from-etcd.ts';
-import { type EtcdClient, hasCode } from './etcd-client.ts';
+import type { EtcdClient } from './etcd-client.ts';
 import { addUsers, usersForEtcd } from './etcd-users.ts';
 
 /** Within etcd's default limits of a transaction. */

@@ -1,6 +1,7 @@
 // What both directions of a copy share: its source, its totals, and the check that it is current.
 
 import { createHash } from 'node:crypto';
+import { sizeOf } from '../../../lib/api/keyspace/batches.ts';
 import type {
   KeyspaceContent,
   KeyspaceKey,
@@ -86,10 +87,6 @@ export class Tally {
       this.hashes.set(one.lease, (this.hashes.get(one.lease) ?? 0n) ^ hashOf(one));
     }
   }
-}
-
-export function sizeOf({ key, value }: KeyspaceKey): number {
-  return key.length + value.length;
 }
 
 /** Ignores the revisions. */

@@ -6,7 +6,7 @@ import { HASH_BYTES } from '../../../lib/etcd-snapshot/etcd-schema.ts';
 import { type KeyRange, utf8 } from '../../../lib/kernel/bytes.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
-import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import { type ErrorCode, hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import {
   Auth,
   KV,
@@ -306,10 +306,6 @@ export class EtcdClient implements Server, Disposable {
 
 function channelTo(target: EtcdTarget): EtcdChannel {
   return new UnaryChannel({ ...target, responseBytesMax: RESPONSE_BYTES_MAX }, new SystemClock());
-}
-
-export function hasCode(error: unknown, code: ErrorCode): boolean {
-  return error instanceof MatrixError && error.code === code;
 }
 
 /** For `catch`. */

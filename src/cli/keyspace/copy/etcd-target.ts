@@ -10,7 +10,7 @@ import { readPem } from '../../../lib/tls/directory.ts';
 import { certificatesIn, type KeyPair, keyPairProblem } from '../../../lib/tls/pem.ts';
 import { trustOnly } from '../../../lib/wire/tcp/server-trust.ts';
 import type { Current } from '../../credentials.ts';
-import { CliError } from '../../exit-codes.ts';
+import { usageError } from '../../exit-codes.ts';
 import { textOf } from '../../file-text.ts';
 import { isHttps, type Security } from '../../http/endpoints.ts';
 import { addressOf } from '../keyspace-connection.ts';
@@ -42,10 +42,10 @@ export async function etcdTargetOf(url: string, options: EtcdOptions): Promise<E
   const [, scheme, address = ''] = /^(?:(https?):\/\/)?(.*?)\/?$/.exec(url) ?? [];
   // The message does not quote the text, because it may contain a password.
   if (parseHostPort(address) === undefined)
-    throw usage('The etcd needs one address with a port, such as http://127.0.0.1:2379');
+    throw usageError('The etcd needs one address with a port, such as http://127.0.0.1:2379');
   const hasTlsFiles = (options.etcdCacert ?? options.etcdCert ?? options.etcdKey) !== undefined;
   if (scheme === 'http' && hasTlsFiles)
-    throw usage(`${url} is plain text, but the TLS files require TLS: use https://`);
+    throw usageError(`${url} is plain text, but the TLS files require TLS: use https://`);
   const isSecure = scheme === 'https' || hasTlsFiles;
   return {
     address,
@@ -70,7 +70,7 @@ async function readCa({ etcdCacert: path }: EtcdOptions): Promise<string | undef
   if (path === undefined) return undefined;
   const pem = await readWith(readPem, path);
   if (certificatesIn(pem).length > 0) return pem;
-  throw usage(`${path} is not a list of PEM certificates`);
+  throw usageError(`${path} is not a list of PEM certificates`);
 }
 
 async function readKeyPair({
@@ -79,18 +79,18 @@ async function readKeyPair({
 }: EtcdOptions): Promise<KeyPair | undefined> {
   if (cert === undefined && key === undefined) return undefined;
   if (cert === undefined || key === undefined)
-    throw usage('--etcd-cert and --etcd-key must be given together');
+    throw usageError('--etcd-cert and --etcd-key must be given together');
   const pair = { cert: await readWith(readPem, cert), key: await readWith(readPem, key) };
   const problem = keyPairProblem(pair, { cert, key });
   if (problem === undefined) return pair;
-  throw usage(problem);
+  throw usageError(problem);
 }
 
 async function readUser(options: EtcdOptions): Promise<EtcdTarget['user']> {
   const { etcdUser: name, etcdPasswordFile: path } = options;
   if (name === undefined && path === undefined) return undefined;
   if (name === undefined || path === undefined)
-    throw usage('--etcd-user and --etcd-password-file must be given together');
+    throw usageError('--etcd-user and --etcd-password-file must be given together');
   return { name, password: await readWith(readPassword, path) };
 }
 
@@ -105,10 +105,6 @@ async function readWith(read: (path: string) => Promise<string>, path: string): 
   try {
     return await read(path);
   } catch (error) {
-    throw usage(`Cannot read ${path}: ${messageOf(error)}`);
+    throw usageError(`Cannot read ${path}: ${messageOf(error)}`);
   }
-}
-
-function usage(text: string): CliError {
-  return new CliError('usage', text);
 }

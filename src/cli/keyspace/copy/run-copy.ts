@@ -2,12 +2,13 @@
 
 import { existsSync } from 'node:fs';
 import type { KeyspaceSettings } from '../../../lib/api/keyspace/keyspace-service.ts';
-import { CliError } from '../../exit-codes.ts';
+import { hasCode } from '../../../lib/kernel/errors.ts';
+import { usageError } from '../../exit-codes.ts';
 import type { Target } from '../../http/endpoints.ts';
 import type { CopyResult } from './copy.ts';
 import { type Copy, copyFromEtcd } from './copy-from-etcd.ts';
 import { copyToEtcd } from './copy-to-etcd.ts';
-import { EtcdClient, hasCode } from './etcd-client.ts';
+import { EtcdClient } from './etcd-client.ts';
 import { etcdSource } from './etcd-source.ts';
 import { type EtcdOptions, etcdTargetOf, keyspaceTargetOf } from './etcd-target.ts';
 import { moveFromEtcd, moveToEtcd } from './move/moves.ts';
@@ -33,11 +34,11 @@ export async function copyFrom(
   if (!isFile && !/:\/\/|^[^/]*:\d+\/?$/.test(location)) {
     const text =
       '--from needs a file that exists, or one address with a port, such as http://127.0.0.1:2379';
-    throw new CliError('usage', text);
+    throw usageError(text);
   }
   if (isFile) {
     if (move !== undefined || request.options.fromKeyspace !== undefined)
-      throw new CliError('usage', '--follow and --from-keyspace need an address, and not a file');
+      throw usageError('--follow and --from-keyspace need an address, and not a file');
     using file = new EtcdSnapshotFile(location);
     return await copyFromEtcd({ ...request, etcd: file }, settings);
   }

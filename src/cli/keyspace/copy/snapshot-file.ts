@@ -1,7 +1,7 @@
 // A snapshot of etcd, or a member's `db` file, as the source of a copy.
 
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
-import { batchesOf } from '../../../lib/api/keyspace/batches.ts';
+import { batchesOf, sizeOf } from '../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceContent, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { truncated } from '../../../lib/etcd-snapshot/bbolt-reader.ts';
 import { EtcdSnapshotReader } from '../../../lib/etcd-snapshot/snapshot-reader.ts';
@@ -9,8 +9,8 @@ import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
 import { counted } from '../../../lib/kernel/quantity.ts';
 import { collectBuffersEarly } from '../../../node/core/storage/buffer-garbage.ts';
-import { CliError } from '../../exit-codes.ts';
-import { type ImportSource, type SourceSummary, sizeOf } from './copy.ts';
+import { type CliError, usageError } from '../../exit-codes.ts';
+import type { ImportSource, SourceSummary } from './copy.ts';
 
 const PAGE = { itemsMax: 1000, bytesMax: 1024 * 1024 };
 const NOT_A_FILE =
@@ -120,7 +120,7 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
   #explain(error: unknown): CliError {
     if (!(error instanceof DecodeError)) return unreadable(this.#path, error);
     const reason = this.#isInUse() ? IN_USE : error.message;
-    return new CliError('usage', `Cannot copy ${this.#path}, because ${reason}`);
+    return usageError(`Cannot copy ${this.#path}, because ${reason}`);
   }
 }
 
@@ -130,7 +130,7 @@ export function usersInSnapshot(reader: EtcdSnapshotReader, source: string): Uin
   } catch (error) {
     if (!(error instanceof DecodeError)) throw error;
     const text = `${source} cannot be copied, because ${error.message}: pass --skip-users to copy only its keys`;
-    throw new CliError('usage', text);
+    throw usageError(text);
   }
 }
 
@@ -151,5 +151,5 @@ export function readerOf(
 }
 
 function unreadable(path: string, error: unknown): CliError {
-  return new CliError('usage', `Cannot read ${path}: ${messageOf(error)}`);
+  return usageError(`Cannot read ${path}: ${messageOf(error)}`);
 }

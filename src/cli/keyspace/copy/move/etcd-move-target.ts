@@ -1,11 +1,11 @@
 // An etcd as the target of a live move. Until it is complete, it has a marker key. That lets a
 // later run continue, and each transaction tests its revision, so no earlier run can still write.
 
-import { batchesOf } from '../../../../lib/api/keyspace/batches.ts';
+import { batchesOf, sizeOf } from '../../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { EMPTY, equalBytes, keyAfter, utf8 } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Random } from '../../../../lib/kernel/random.ts';
 import {
   Compare_CompareTarget,
@@ -14,9 +14,9 @@ import {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { CarriedUsers } from '../carried-users.ts';
 import { tooLargeForEtcd } from '../compare-limits.ts';
-import { isSameKey, sizeOf } from '../copy.ts';
+import { isSameKey } from '../copy.ts';
 import { ETCD_BATCH } from '../copy-to-etcd.ts';
-import { type EtcdClient, hasCode } from '../etcd-client.ts';
+import type { EtcdClient } from '../etcd-client.ts';
 import { addUsers } from '../etcd-users.ts';
 import { EtcdLeases } from './etcd-leases.ts';
 import type { MoveTarget, Span } from './move-target.ts';

@@ -1,6 +1,6 @@
 // A loading keyspace as the target of a live move. It keeps the revisions of the source's keys.
 
-import { batchesOf } from '../../../../lib/api/keyspace/batches.ts';
+import { batchesOf, sizeOf } from '../../../../lib/api/keyspace/batches.ts';
 import type {
   KeyspaceAmendment,
   KeyspaceContent,
@@ -8,7 +8,7 @@ import type {
   KeyspaceLease,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { checkSizes } from '../compare-limits.ts';
-import { isSameKey, sizeOf } from '../copy.ts';
+import { isSameKey } from '../copy.ts';
 import { checkQuota, LOAD_BATCH, type Load, startAbove } from '../copy-from-etcd.ts';
 import type { MoveTarget, Span } from './move-target.ts';
 

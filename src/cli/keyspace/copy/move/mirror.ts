@@ -1,13 +1,13 @@
 // Keeps the target equal to the source, for as long as one watch lasts. Between its calls, the keys
 // that `reconcile` has visited are those of the source at `revision`.
 
-import { batchesOf } from '../../../../lib/api/keyspace/batches.ts';
+import { batchesOf, sizeOf } from '../../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { compareBytes, EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { collectBuffersEarly } from '../../../../node/core/storage/buffer-garbage.ts';
 import { ITEM_BYTES } from '../../../../node/features/etcd/etcd-limits.ts';
-import { type SourceSummary, sizeOf } from '../copy.ts';
+import type { SourceSummary } from '../copy.ts';
 import { type EtcdClient, ignore } from '../etcd-client.ts';
 import type { MoveTarget, Span } from './move-target.ts';
 import type { SourceChanges } from './source-changes.ts';

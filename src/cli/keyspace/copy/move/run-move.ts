@@ -5,7 +5,7 @@ import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { counted, formatDuration } from '../../../../lib/kernel/quantity.ts';
 import type { ProgressState } from '../../../output/progress.ts';
-import type { SourceSummary } from '../copy.ts';
+import type { CopyResult, SourceSummary } from '../copy.ts';
 import type { EtcdClient } from '../etcd-client.ts';
 import { Mirror, sourceWentBack } from './mirror.ts';
 import type { MoveTarget } from './move-target.ts';
@@ -38,12 +38,7 @@ export interface Move extends MoveOptions {
   readonly target: MoveTarget;
 }
 
-export interface MoveResult {
-  /** Of the source. */
-  readonly revision: number;
-  readonly keys: number;
-  readonly leases: number;
-}
+type MoveResult = Pick<CopyResult, 'revision' | 'keys' | 'leases'>;
 
 interface Attempt extends Move {
   readonly source: EtcdClient;
