@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { OPTIONS, type Option, usageOf } from '../src/node/config/config-options.ts';
-import { environmentName } from '../src/node/config/config-source.ts';
+import { environmentName } from '../src/lib/kernel/cluster/option-variables.ts';
 
 export const NODE_OPTIONS_PAGE = new URL('../docs/reference/node-options.md', import.meta.url);
 

@@ -3,6 +3,7 @@
 
 import { parseArgs } from 'node:util';
 import { readHostPort } from '../../lib/kernel/cluster/node-names.ts';
+import { environmentName } from '../../lib/kernel/cluster/option-variables.ts';
 import { invalid } from '../../lib/kernel/errors.ts';
 import { formatSize, type HostPort, parseDuration, parseSize } from '../../lib/kernel/quantity.ts';
 import { OPTIONS, type Option, type OptionName } from './config-options.ts';
@@ -140,10 +141,6 @@ function parseFlags(argv: readonly string[]): Readonly<Record<string, unknown>> 
 function optionNames(): OptionName[] {
   // Object.keys loses the key type; the table has exactly these keys.
   return Object.keys(OPTIONS) as OptionName[];
-}
-
-export function environmentName(name: string): string {
-  return `MATRIXKV_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 
 function option(name: OptionName): Option {

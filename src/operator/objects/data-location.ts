@@ -1,6 +1,7 @@
 // Determines where the node of a pod or pod template keeps its data.
 
 import { posix } from 'node:path';
+import { environmentName } from '../../lib/kernel/cluster/option-variables.ts';
 import { CLAIM_TEMPLATE, DATA_DIRECTORY } from '../cluster/names.ts';
 import type { Container, Pod } from '../kube/objects.ts';
 import { CONTAINER } from './pod-template.ts';
@@ -14,8 +15,7 @@ export function optionOf(node: Container, option: string): string | undefined {
   const words = [...(node.command ?? []), ...(node.args ?? [])];
   const index = words.findLastIndex((word) => `${word}=`.startsWith(`--${option}=`));
   if (index >= 0) return words[index]?.slice(option.length + 3) || (words[index + 1] ?? '');
-  const name = `MATRIXKV_${option.toUpperCase().replaceAll('-', '_')}`;
-  const variable = node.env?.findLast((one) => one.name === name);
+  const variable = node.env?.findLast(({ name }) => name === environmentName(option));
   return variable && (variable.value ?? '');
 }
 
