@@ -1,8 +1,8 @@
 // Generates docs/reference/node-options.md from the node's option table. Run by `npm run gen`.
 
 import { writeFileSync } from 'node:fs';
-import { OPTIONS, type Option, usageOf } from '../src/node/config/config-options.ts';
 import { environmentName } from '../src/lib/kernel/cluster/option-variables.ts';
+import { OPTIONS, type Option, usageOf } from '../src/node/config/config-options.ts';
 
 export const NODE_OPTIONS_PAGE = new URL('../docs/reference/node-options.md', import.meta.url);
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OPTIONS } from '../../node/config/config-options.ts';
 import { environmentName } from '../../lib/kernel/cluster/option-variables.ts';
+import { OPTIONS } from '../../node/config/config-options.ts';
 import { nodeFlags } from './node-process.ts';
 import { nodeEnvironment, variableWarnings } from './node-variables.ts';
 

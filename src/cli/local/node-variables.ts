@@ -1,7 +1,7 @@
 // Decides which MATRIXKV_ variables reach the nodes of a local cluster.
 
-import { OPTIONS, type OptionName } from '../../node/config/config-options.ts';
 import { environmentName } from '../../lib/kernel/cluster/option-variables.ts';
+import { OPTIONS, type OptionName } from '../../node/config/config-options.ts';
 import type { Environment } from '../output/terminal.ts';
 
 /** The defaults that differ from those of `mkv server`. */

@@ -13,7 +13,6 @@ import type { Random } from '../../../lib/kernel/random.ts';
 import type { Attempt } from '../../../lib/retry/attempt.ts';
 import type { Retry, RetryPolicy } from '../../../lib/retry/retry.ts';
 import type { PeerResponse, ShardRequestInit } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
-import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { AddressBook } from '../../prophet/client/address-book.ts';
 import { replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
 import type { LocalRoute, LocalStore } from '../store/local-store.ts';
@@ -337,7 +336,6 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { response } = await (signal !== undefined && operation.isCancellable?.(request) === true
       ? this.#sendCancellable(send, { value, options, signal })
       : send(value, options));
-    if (response.case === 'error') throw fromErrorMessage(response.value);
     const result =
       response.case === 'shard'
         ? operation.decodeResult(response.value.result, request)

@@ -7,7 +7,6 @@ import {
   type ReplicaHashResponse,
   ReplicaHashResponse_State as State,
 } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
-import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { PeerResponseBody } from '../../../lib/wire/protobuf/peer-messages.ts';
 import type { ReplicaAtIndex, ReplicaHashes } from '../../core/store/hashes/hash-checks.ts';
 import type { HashResult } from '../../core/store/hashes/state-hashes.ts';
@@ -29,7 +28,6 @@ export function createHashCaller({ clock, transport, addressBook }: PeerAccess):
       { request: { case: 'replicaHash', value: replica } },
       { toStoreId: storeId, deadline: clock.now() + CALL_TIMEOUT_MS },
     );
-    if (response.case === 'error') throw fromErrorMessage(response.value);
     return response.case === 'replicaHash' ? decodeResult(response.value) : { type: 'unknown' };
   };
 }

@@ -7,7 +7,6 @@ import type {
   ProbeReplicaRequestInit,
   ProbeReplicaResponse,
 } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
-import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { Transport } from '../../core/transport/transport.ts';
 import type { AddressBook } from '../../prophet/client/address-book.ts';
 
@@ -31,7 +30,6 @@ export async function probeReplica(
     { toStoreId, deadline: clock.now() + PROBE_TIMEOUT_MS },
   );
   if (response.case === 'probeReplica') return response.value;
-  if (response.case === 'error') throw fromErrorMessage(response.value);
   throw new MatrixError(
     'INTERNAL',
     `Unexpected response from store ${toStoreId}: ${response.case}`,

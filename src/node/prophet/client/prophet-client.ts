@@ -10,7 +10,6 @@ import { NO_ID, type ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { Attempt } from '../../../lib/retry/attempt.ts';
 import { Retry, type RetryLimits } from '../../../lib/retry/retry.ts';
-import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { PeerAccess } from './address-book.ts';
 import { type ProphetCall, type ProphetService, serviceThrough } from './prophet-calls.ts';
 
@@ -115,7 +114,6 @@ class MemberSearch {
     const request = { request: call.body };
     const options = { toStoreId: NO_ID, deadline: attempt.deadline, attempt };
     const { response } = await transport.call(address, request, options);
-    if (response.case === 'error') throw fromErrorMessage(response.value);
     addressBook.markReached(address);
     return call.read(response);
   }

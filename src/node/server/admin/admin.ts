@@ -8,7 +8,6 @@ import { sleep } from '../../../lib/kernel/clock.ts';
 import { isClaimed, type Member, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
 import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../../lib/kernel/ids.ts';
-import { fromErrorMessage } from '../../../lib/wire/protobuf/error-codec.ts';
 import type { CallContext } from '../../core/routing/call-context.ts';
 import { replicaById } from '../../core/shard/model/shard-meta.ts';
 import type { LocalShard, LocalStore } from '../../core/store/local-store.ts';
@@ -224,8 +223,7 @@ export class Admin implements AdminService {
     const call = { request: { case: 'transferLeader', value } } as const;
     const address = addressBook.requireAddress(leader);
     const { deadline } = context;
-    const { response } = await transport.call(address, call, { toStoreId: leader, deadline });
-    if (response.case === 'error') throw fromErrorMessage(response.value);
+    await transport.call(address, call, { toStoreId: leader, deadline });
   }
 
   /**
