@@ -1,5 +1,6 @@
 // How `mkv` reports a result: an exit code for scripts and one sentence for people.
 
+import { messageOf } from '../lib/kernel/error-text.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
 
 export const EXIT_CODES = {
@@ -60,7 +61,7 @@ export class CliError extends Error {
     if (error instanceof MatrixError) {
       return new CliError(kindOf(error), error.text, error.code);
     }
-    return new CliError('failed', error instanceof Error ? error.message : String(error));
+    return new CliError('failed', messageOf(error));
   }
 }
 

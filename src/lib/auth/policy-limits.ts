@@ -3,7 +3,7 @@
 
 import { checkKeyspaceName } from '../api/keyspace/keyspace-name.ts';
 import { unreachable } from '../kernel/assert.ts';
-import { MatrixError } from '../kernel/errors.ts';
+import { invalid, MatrixError } from '../kernel/errors.ts';
 import { nameProblem, type Policy, type Role, type TokenRecord, type User } from './policy.ts';
 import type { PolicyChange } from './policy-service.ts';
 
@@ -139,10 +139,6 @@ function checkToken({ hash, user, description, createdAt, expiresAt }: TokenReco
 
 function checkNotEmpty(revoked: readonly unknown[]): void {
   if (revoked.length === 0) throw invalid('The request names nothing to revoke');
-}
-
-function invalid(text: string): MatrixError {
-  return new MatrixError('INVALID_ARGUMENT', text);
 }
 
 function atLimit(text: string): MatrixError {

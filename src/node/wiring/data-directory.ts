@@ -3,6 +3,7 @@
 import { mkdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { DiskSpace } from '../../lib/kernel/cluster/disk-level.ts';
+import { messageOf } from '../../lib/kernel/error-text.ts';
 import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
 import type { Random } from '../../lib/kernel/random.ts';
 import type { Config } from '../config/config.ts';
@@ -67,7 +68,6 @@ async function makeDirectory(path: string): Promise<void> {
   try {
     await mkdir(path, { recursive: true });
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
-    throw new MatrixError('UNAVAILABLE', `Cannot use data directory ${path}: ${reason}`);
+    throw new MatrixError('UNAVAILABLE', `Cannot use data directory ${path}: ${messageOf(error)}`);
   }
 }

@@ -32,7 +32,6 @@ export interface EventRecorderOptions extends ProcessPorts {
 interface Series {
   readonly about: string;
   readonly event: KubeObject;
-
   count: number;
   lastAt: number;
   lastTime: string;

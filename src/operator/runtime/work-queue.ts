@@ -134,7 +134,6 @@ export class WorkQueue {
     const backoff = { firstMs: BACKOFF_FIRST_MS, maxMs: BACKOFF_MS_MAX, round };
     const wantedMs = error instanceof KubeError ? (error.retryAfterMs ?? 0) : 0;
     const pauseMs = Math.max(nextBackoffMs(random, backoff), wantedMs);
-
     // API server errors are routine, so they are only warnings.
     if (error instanceof KubeError)
       observer.log.warn({ key, pauseMs, error: error.message }, FAILED);

@@ -1,7 +1,7 @@
 // Sends one request to many nodes in parallel, without retries, and names the unreachable ones.
 
 import type { MemberAddress } from '../../../lib/kernel/cluster/membership.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { PeerResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { PeerQuestion } from '../../../lib/wire/protobuf/peer-messages.ts';
@@ -43,7 +43,7 @@ export async function collect<Report>(
   const unsupported: MemberAddress[] = [];
   const ask = async (node: MemberAddress): Promise<void> => {
     const onFailure = (error: unknown): undefined => {
-      if (error instanceof MatrixError && error.code === 'UNSUPPORTED') unsupported.push(node);
+      if (hasCode(error, 'UNSUPPORTED')) unsupported.push(node);
       return ignoreCallFailure(error);
     };
     const report = await transport

@@ -1,7 +1,7 @@
 // Holds back the calls that need a higher cluster version than this node has learned (ADR 0040).
 
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { CallContext } from './call-context.ts';
 
 export interface VersionGateOptions {
@@ -47,8 +47,7 @@ export class VersionGate<Feature extends string> {
 
   /** Keeps the UNSUPPORTED of a peer that missed the upgrade from passing for an old cluster. */
   errorOf(feature: Feature, error: unknown): unknown {
-    const isUnsupported = error instanceof MatrixError && error.code === 'UNSUPPORTED';
-    if (!isUnsupported || !this.has(feature)) return error;
+    if (!hasCode(error, 'UNSUPPORTED') || !this.has(feature)) return error;
     return new MatrixError('UNAVAILABLE', error.text, { outcome: 'not-applied', cause: error });
   }
 

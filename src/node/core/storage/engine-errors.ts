@@ -5,7 +5,7 @@ import { AssertionError } from '../../../lib/kernel/assert.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { DiskFaultError } from '../../../lib/kernel/cluster/node-exit-codes.ts';
 import { CorruptionError } from '../../../lib/kernel/corruption.ts';
-import { reasonOf } from '../../../lib/kernel/error-text.ts';
+import { messageOf, reasonOf, systemCodeOf } from '../../../lib/kernel/error-text.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 
 /** The error for a database that cannot be opened. */
@@ -13,33 +13,33 @@ export function openFailure(directory: string, cause: unknown): MatrixError {
   if (cause instanceof MatrixError) return cause;
   const root = rootOf(cause);
   if (isLocked(cause)) {
-    const text = `Cannot open storage in ${directory} because another process is using it: stop that process or give this node its own directory (${textOf(root)})`;
+    const text = `Cannot open storage in ${directory} because another process is using it: stop that process or give this node its own directory (${messageOf(root)})`;
     return new MatrixError('UNAVAILABLE', text, { cause });
   }
   if (
     root instanceof DecodeError ||
     root instanceof CorruptionError ||
-    codeOf(root) === 'LEVEL_CORRUPTION'
+    systemCodeOf(root) === 'LEVEL_CORRUPTION'
   ) {
     return corruptStorage(directory, root);
   }
   if (isDiskFull(root)) {
-    const text = `Cannot open storage in ${directory} because its disk is full: free space or enlarge the volume (${textOf(root)})`;
+    const text = `Cannot open storage in ${directory} because its disk is full: free space or enlarge the volume (${messageOf(root)})`;
     return new MatrixError('DISK_FULL', text, { cause });
   }
-  const text = `Cannot open storage in ${directory} (${textOf(root)}): check that it is a directory that this user can write to`;
+  const text = `Cannot open storage in ${directory} (${messageOf(root)}): check that it is a directory that this user can write to`;
   return new MatrixError('UNAVAILABLE', text, { cause });
 }
 
 /** True when another process, or another part of this one, has the database open. */
 export function isLocked(cause: unknown): boolean {
-  return codeOf(rootOf(cause)) === 'LEVEL_LOCKED';
+  return systemCodeOf(rootOf(cause)) === 'LEVEL_LOCKED';
 }
 
 /** Files are missing or corrupt. They are never repaired, because a repair could drop a vote. */
 function corruptStorage(directory: string, cause: unknown): MatrixError {
   const text =
-    `Cannot open storage in ${directory} because it is corrupt (${textOf(cause)}): ` +
+    `Cannot open storage in ${directory} because it is corrupt (${messageOf(cause)}): ` +
     'move the directory away and restart this node as a new, empty store; ' +
     'a Prophet member must also be replaced with `mkv prophet replace`';
   return new DiskFaultError('damaged', text, { cause });
@@ -63,18 +63,10 @@ export function writeFailure(name: string, cause: unknown): MatrixError {
 
 /** LevelDB passes on the text of a system error, but not its errno. */
 function isDiskFull(cause: unknown): boolean {
-  return /ENOSPC|EDQUOT|No space left|quota exceeded/i.test(textOf(cause));
+  return /ENOSPC|EDQUOT|No space left|quota exceeded/i.test(messageOf(cause));
 }
 
 /** classic-level wraps the actual cause in a generic "database is not open" error. */
 function rootOf(error: unknown): unknown {
   return error instanceof Error && error.cause !== undefined ? rootOf(error.cause) : error;
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
-}
-
-function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

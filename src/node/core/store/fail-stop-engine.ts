@@ -2,13 +2,13 @@
 // value, and continuing without it is unsafe. Corruption is different: the read succeeds, and the
 // caller detects the checksum mismatch.
 
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode } from '../../../lib/kernel/errors.ts';
 import type { Engine } from '../storage/engine.ts';
 
 export function failStopEngine(engine: Engine, failed: (error: unknown) => void): Engine {
   const rethrow = (error: unknown): never => {
     // A closed engine throws UNAVAILABLE, which is not fatal because the node is already stopping.
-    if (error instanceof MatrixError && error.code === 'INTERNAL') failed(error);
+    if (hasCode(error, 'INTERNAL')) failed(error);
     throw error;
   };
   return {

@@ -26,7 +26,7 @@ import {
   CONSISTENT_READ_VERSION,
   FIRST_CLUSTER_VERSION,
 } from '../../../lib/kernel/cluster/cluster-version.ts';
-import { MatrixError } from '../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { NATIVE_END, nativeRange } from '../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Place } from '../../../lib/kernel/place.ts';
@@ -194,7 +194,7 @@ export class KvRouter implements KvService, PlaceService {
       ? commit()
       : this.#require(feature, writes[0]?.key ?? EMPTY, context).then(commit);
     return written.catch((error: unknown) => {
-      throw error instanceof MatrixError && error.code === 'UNSUPPORTED' ? tooLarge : error;
+      throw hasCode(error, 'UNSUPPORTED') ? tooLarge : error;
     });
   }
 
@@ -218,8 +218,7 @@ export class KvRouter implements KvService, PlaceService {
       if (this.#gate.has('crossShardBatch')) return this.#router.write(attemptsWith, call, weight);
       // The leader that rejects keys of other shards may also reveal the version that allows them.
       return this.#router.write(attemptsWith, call, weight).catch((error: unknown) => {
-        const isRejected = error instanceof MatrixError && error.code === 'INVALID_ARGUMENT';
-        if (isRejected && this.#gate.has('crossShardBatch')) return write();
+        if (hasCode(error, 'INVALID_ARGUMENT') && this.#gate.has('crossShardBatch')) return write();
         throw error;
       });
     };

@@ -3,6 +3,7 @@
 // `SnapshotUpload` carries the stream and knows nothing about shards.
 
 import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
+import { messageOf } from '../../../../lib/kernel/error-text.ts';
 import type { ReplicaId, ShardId } from '../../../../lib/kernel/ids.ts';
 import { type ReplicaDescriptor, replicaById } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
@@ -91,9 +92,8 @@ export class SnapshotSender {
         ended(true);
       },
       (error: unknown) => {
-        const reason = error instanceof Error ? error.message : String(error);
         this.#options.observer.log.warn(
-          { shard: replica.shardId, to, reason },
+          { shard: replica.shardId, to, reason: messageOf(error) },
           'Failed to send a snapshot',
         );
         this.#options.clock.after(RETRY_MS, () => ended(false));

@@ -13,7 +13,7 @@ import {
   rangeContains,
   toMapKey,
 } from '../../../../lib/kernel/bytes.ts';
-import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { hasCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { Semaphore } from '../../../../lib/kernel/semaphore.ts';
 import { CorruptRecordError } from '../../../core/storage/checksum.ts';
@@ -113,7 +113,7 @@ export class PageReader {
     if (error instanceof CorruptRecordError) {
       recordCorrupted(shardId, error);
       reason = 'A record is corrupt';
-    } else if (error instanceof MatrixError && error.code === 'UNAVAILABLE') {
+    } else if (hasCode(error, 'UNAVAILABLE')) {
       reason = error.text;
     } else {
       return error;

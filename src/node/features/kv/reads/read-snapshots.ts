@@ -16,7 +16,7 @@ import {
 } from '../../../../lib/kernel/bytes.ts';
 import { BytesMap } from '../../../../lib/kernel/bytes-map.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { hasCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { StoreId } from '../../../../lib/kernel/ids.ts';
 import { nativeRange } from '../../../../lib/kernel/native-range.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
@@ -80,8 +80,7 @@ export class ReadSnapshots {
       } catch (error) {
         void this.#close(snapshot);
         // With its pins closed, the client may try again.
-        const isFull = error instanceof MatrixError && error.code === 'OVERLOADED';
-        throw isFull ? new MatrixError(error.code, error.text) : error;
+        throw hasCode(error, 'OVERLOADED') ? new MatrixError(error.code, error.text) : error;
       }
     });
   }

@@ -2,7 +2,8 @@
 // scans the shard, allocates ids from Prophet, and proposes the split. Applying the split validates
 // it again.
 
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { messageOf } from '../../../../lib/kernel/error-text.ts';
+import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { formatSize } from '../../../../lib/kernel/quantity.ts';
 import { type Epoch, sameEpoch } from '../../../core/shard/model/shard-meta.ts';
@@ -146,11 +147,11 @@ export class Splitter {
     return work().then(succeed, (error: unknown) => {
       const { shardId } = replica;
       if (error instanceof CorruptRecordError) this.#options.recordCorrupted(shardId, error);
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = messageOf(error);
       observer.log.warn({ shard: shardId, reason }, 'Split failed and will be retried');
       this.#busy.set(shardId, 'waiting');
       clock.after(RETRY_MS, end);
-      if (error instanceof MatrixError && error.code === 'PRECONDITION_FAILED') {
+      if (hasCode(error, 'PRECONDITION_FAILED')) {
         this.#pausedUntil = clock.now() + AT_LIMIT_RETRY_MS;
       }
       if (error instanceof MatrixError) return { type: 'failed', error };

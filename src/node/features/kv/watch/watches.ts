@@ -10,7 +10,7 @@ import {
   type KeyRange,
 } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
-import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { hasCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import { withinBudget } from '../../../core/routing/call-context.ts';
@@ -76,7 +76,7 @@ export class Watches {
         isListing: unlistedOf({ range, pieces }) !== undefined,
       };
     } catch (error) {
-      const isGone = error instanceof MatrixError && error.code === 'HISTORY_GONE';
+      const isGone = hasCode(error, 'HISTORY_GONE');
       if (isGone) observer.metrics.count('matrixkv_watch_history_gone_total');
       throw error;
     }
