@@ -9,6 +9,7 @@ import { putOf, stampOf } from '../../features/kv/testing/machine-harness.ts';
 import type { Entry } from '../raft/messages.ts';
 import { dataKey, hardStateKey, logRange } from '../storage/keys.ts';
 import { encodeConfChange } from './conf-change.ts';
+import { encodeHashCommand } from './hash-commands.ts';
 import { readLog } from './log-store.ts';
 import { confStateOf } from './model/shard-meta.ts';
 import { decodeHardState } from './shard-records.ts';
@@ -494,6 +495,23 @@ test('the commit index of a snapshot becomes durable with the snapshot, not befo
   const { batch } = rig.collect();
   const hardState = batch.operations().find((operation) => equalBytes(operation.key, key));
   assert.equal(hardState?.inLog, false);
+});
+
+test('a snapshot may arrive during a turn that leaves committed entries unapplied', async () => {
+  const rig = await ReplicaRig.open(TRIO_SHARD);
+  const header = { from: 11, to: 10, term: 7 };
+  // The turn stops applying after the hash command.
+  const entries = [encodeHashCommand({ type: 'compute-hash' }), put('a')].map(
+    (data, at) => ({ term: 7, index: 6 + at, kind: 'normal', data }) as const,
+  );
+  const previous = { term: 5, index: 5 };
+  rig.replica.receive({ ...header, type: 'append', previous, entries, commit: 7 });
+  const { finish } = rig.collect();
+  const snapshot = { last: { term: 7, index: 90 }, conf: confStateOf(TRIO_SHARD.replicas) };
+  rig.replica.receiveSnapshot({ ...header, type: 'snapshot', snapshot }, TRIO_SHARD);
+  await finish();
+  rig.collect();
+  assert.equal(rig.effects.at(-1)?.type, 'install');
 });
 
 test('applied writes are flushed after a second, and are replayed from the log after a crash', async () => {

@@ -416,9 +416,9 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     if (ready !== undefined) this.#raft.persisted();
     const { index } = this.#applier.applied;
     this.#raft.applied(index);
-    // `Applier.apply` may have stopped early.
+    // `Applier.apply` may have stopped early. A snapshot that arrived meanwhile covers the rest.
     const handedOut = ready?.committed.at(-1)?.index ?? 0;
-    if (handedOut > index) this.#raft.redeliver(index);
+    if (handedOut > index && !this.#raft.hasSnapshot) this.#raft.redeliver(index);
     this.#raft.pauseApply(this.pendingMerge !== undefined);
     this.#compactIfBulkLoading();
     // A change of the range forces a checkpoint.
