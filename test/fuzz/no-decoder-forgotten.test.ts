@@ -7,9 +7,10 @@ import { test } from 'node:test';
 const DECODER = /^export (?:async )?function ((?:decode|parse|from)[A-Z]?\w*)/gm;
 const IMPORT = /^import (?:\{([^}]*)\}|\* as (\w+)) from '([^']+)';/gm;
 
-/** Parts of others that are there, and two that take or make readers instead of input. */
+/** Parts of others that are there, and three that take or make readers instead of input. */
 const REACHED_THROUGH_OTHERS: readonly string[] = [
   'src/cli/http/api.ts decode',
+  'src/cli/http/api.ts decodeJson',
   'src/cli/command-context.ts parseInteger',
   'src/lib/etcd-snapshot/etcd-schema.ts decodeRecord',
   'src/lib/kernel/json-reader.ts parseObject',

@@ -20,7 +20,7 @@ import {
 import { HistoryReader, headerLine, operationLine } from '../../../src/lib/verify/history-file.ts';
 import { parseConfig } from '../../../src/node/config/config.ts';
 import { parseBatch } from '../../../src/node/server/routes/input/batch-json.ts';
-import { parseJsonObject, stringField } from '../../../src/node/server/routes/input/json-body.ts';
+import { parseFields, stringField } from '../../../src/node/server/routes/input/json-body.ts';
 import * as policyJson from '../../../src/node/server/routes/input/policy-json.ts';
 import {
   isNotModified,
@@ -173,7 +173,7 @@ export const TEXTS: readonly Target[] = [
   }),
   textDecoder('json-body', {
     samples: ['{"key":"k1","value":"v\\u00e9"}', '{"key":"\\ud83d\\ude00"}'],
-    decode: (text) => stringField(parseJsonObject(Buffer.from(text, 'utf8')), 'key'),
+    decode: (text) => stringField(parseFields(Buffer.from(text, 'utf8'), ['key', 'value']), 'key'),
     encode: (key) => JSON.stringify({ key }),
     isRejection: isInvalid,
   }),
