@@ -1,6 +1,7 @@
 // Creates a keyspace during the faults and runs its clients, while tenants create and delete its
 // neighbours. After healing, leases must end, watches catch up, and all replicas respond alike.
 
+import type { KeyspaceStatus } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { between, chance, fork } from '../../../src/lib/kernel/random.ts';
@@ -50,7 +51,7 @@ const TRANSFER_MS = 2_000;
 const RETRY_MS = 200;
 
 export class KeyspaceClients implements Actor {
-  readonly #client: EtcdClient;
+  #client: EtcdClient;
   readonly #settings: KeyspaceSettings;
   readonly #history: KeyspaceHistory;
   readonly #watchers: KeyspaceWatcher[] = [];
@@ -109,7 +110,11 @@ export class KeyspaceClients implements Actor {
       }),
     );
     this.#spawn(tenants);
-    await this.#create();
+    // The model starts at revision 1. A keyspace starts higher if the first native shard is
+    // unavailable when it is created, and its name then never starts lower.
+    for (let count = 2; (await this.#create()) > 1; count += 1)
+      this.#client = { ...this.#client, keyspace: `${KEYSPACE}-${count}` };
+    if (!this.#isHealed) this.#client.world.count('keyspace created during the faults');
     this.#watch({ allFrom: FIRST_CHANGE });
     for (let count = 0; count < WATCHERS; count += 1) this.#watch({});
     const { pauseMsMax } = this.#settings;
@@ -127,14 +132,20 @@ export class KeyspaceClients implements Actor {
     this.#isDone = true;
   }
 
-  async #create(): Promise<void> {
-    const { clock, world } = this.#client;
-    const request = { name: KEYSPACE, retentionMs: 0 };
+  /** Returns the first revision. */
+  async #create(): Promise<number> {
+    const { clock, keyspace: name } = this.#client;
+    const request = { name, retentionMs: 0 };
     for (; ; await sleep(clock, RETRY_MS)) {
       const created = await administer(this.#client, (all, limit) => all.create(request, limit));
-      if (created.type === 'ok' || created.failure === 'keyspaceExists') break;
+      const exists = created.type !== 'ok' && created.failure === 'keyspaceExists';
+      const status = exists ? await this.#status() : created;
+      if (status.type === 'ok') return status.result.revision;
     }
-    if (!this.#isHealed) world.count('keyspace created during the faults');
+  }
+
+  #status(): Promise<Ending<KeyspaceStatus>> {
+    return administer(this.#client, (all, limit) => all.status(this.#client.keyspace, limit));
   }
 
   #watch(options: Pick<WatcherOptions, 'allFrom'>): void {
@@ -234,8 +245,7 @@ export class KeyspaceClients implements Actor {
   /** The replica's index must equal the one that a restart would load. */
   async #servesStoredIndex(replica: number): Promise<boolean> {
     const { world, clock, random } = this.#client;
-    const status = () => administer(this.#client, (all, limit) => all.status(KEYSPACE, limit));
-    const located = await status();
+    const located = await this.#status();
     const endpoint = pick(random, world.targets()).endpoint();
     if (located.type !== 'ok' || endpoint?.admin === undefined) return false;
     const { shardId } = located.result;
@@ -246,7 +256,7 @@ export class KeyspaceClients implements Actor {
     const transfer = endpoint.admin.transferLeader({ shardId, storeId }, limit);
     const isLeading = transfer.then(() => true, isNotTransferred);
     if (!(await Promise.race([isLeading, sleep(clock, TRANSFER_MS)]))) return false;
-    const served = await status();
+    const served = await this.#status();
     if (served.type !== 'ok') return false;
     const { revision, compactedRevision, sizeBytes, liveBytes, keys } = served.result;
     if (!(await this.#readAll(this.#client, compactedRevision))) return false;
