@@ -44,7 +44,7 @@ const OPTION_HINTS: Readonly<Record<string, string>> = {
   '-v': 'Use mkv --version',
 };
 
-/** `error` is Commander's message for a failure of `command` or one of its subcommands. */
+/** Adds a hint, if one applies, to Commander's error for `command` or one of its subcommands. */
 export function withHint(error: string, command: Command): string {
   const [word = ''] = command.args;
   const named = command.commands.find((other) => other.name() === word);

@@ -94,8 +94,8 @@ export interface Engine {
   stats(): EngineStats;
 
   /**
-   * Waits for the write and the scans in flight, then frees all resources. Idempotent. All other
-   * calls fail with UNAVAILABLE afterwards.
+   * Waits for any running write, scans and compactions, then frees all resources. Idempotent. All
+   * other calls fail with UNAVAILABLE afterwards.
    */
   close(): Promise<void>;
 }

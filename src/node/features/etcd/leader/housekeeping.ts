@@ -43,7 +43,10 @@ interface SafePoint {
 
 const LEASES_PER_COMMAND = 1000;
 const EXPIRED_KEYS_PER_COMMAND = 2000;
-/** How often the time is logged. A restart of all replicas extends a lease by at most this. */
+/**
+ * How often the leader writes its time to the Raft log while leases exist. A restart of all
+ * replicas extends a lease by the downtime and up to this interval.
+ */
 const TIMESTAMP_EVERY_MS = 60_000;
 /** The delay between `compact` and `trim`, in which responses and watches can finish reading. */
 const TRIM_DELAY_MS = 2000;

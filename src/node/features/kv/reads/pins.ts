@@ -58,7 +58,7 @@ interface OpenReadSnapshot {
 /** Snapshots that were opened close together retain the same memtables. */
 interface Memtable {
   readonly number: number;
-  /** It counts against the share of the user who retained it first. */
+  /** The user who retained this memtable first. It counts against their share of MEMTABLES_MAX. */
   readonly user: string;
 }
 
