@@ -30,7 +30,7 @@ function numberBytes(value: number): number {
   return value === 0 ? 0 : 1 + varintBytes(value);
 }
 
-/** A number would round an id, so its low 28 bits, which take four bytes, are cut off. */
+/** A `number` would round a 64-bit id, so the low 28 bits (four varint bytes) count separately. */
 function leaseBytes(lease: bigint): number {
   if (lease === 0n) return 0;
   const high = Number(BigInt.asUintN(64, lease) >> 28n);

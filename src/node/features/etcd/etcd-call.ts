@@ -9,7 +9,7 @@ import { etcdError } from './etcd-error.ts';
 import type { PagedList } from './large-response.ts';
 
 export interface EtcdCall {
-  /** A valid name. */
+  /** The keyspace's name, already validated. */
   readonly keyspace: string;
   /** The URL by which the client has reached this node, such as `http://127.0.0.1:2379`. */
   readonly origin: string;
@@ -17,13 +17,13 @@ export interface EtcdCall {
   readonly keyspaceHeader?: string | undefined;
   /** The port serves no other keyspace. */
   readonly isBound?: boolean;
-  /** The server aborts it when the client goes away or its deadline passes, and at shutdown. */
+  /** Aborted when the client goes away, when its deadline passes, and at shutdown. */
   readonly signal: AbortSignal;
   /** The client has sent `hasleader: true`, and prefers an error to waiting for a leader. */
   readonly requiresLeader: boolean;
   /** Throws a MatrixError unless the caller may use the keyspace now. Streams call it often. */
   authorize(): void;
-  /** The keyspace's own permissions apply to it. Undefined for a user of the cluster. */
+  /** The caller whose permissions the keyspace checks. Undefined for a user of the cluster. */
   readonly identity: Identity | undefined;
   /** Rejects with a MatrixError unless the token is valid. Undefined without `--auth`. */
   readonly checkToken: ((token: string) => Promise<void>) | undefined;
@@ -43,7 +43,7 @@ export interface ResponseSink<Response> {
    * when they can, or when the call is aborted.
    */
   ready(): Promise<void> | undefined;
-  /** The response must not change afterwards. It does nothing once the call has ended. */
+  /** The caller must not change the response afterwards. Does nothing once the call has ended. */
   send(response: Response): void;
   /**
    * Sends a message with paged lists. Nothing else may be sent meanwhile. After an error the call
@@ -59,21 +59,21 @@ export type EtcdMethod = {
   /** Such as `etcdserverpb.KV`. */
   readonly service: string;
   readonly method: Method;
-  /** Its paths in the JSON gateway. */
+  /** The method's paths in the JSON gateway. */
   readonly paths: readonly string[];
   /** The server must call `authorize` before it reads a request, unless this is set. */
   readonly isPublic?: boolean;
-  /** The keyspace's limit, for an authorized request above the default. Absent if it is public. */
+  /** Finds the keyspace's size limit when a request exceeds the default. Absent if `isPublic`. */
   readonly lookUpRequestBytes?: (keyspace: string) => Promise<number>;
 } & (
   | {
-      /** `write`: a timeout leaves its outcome unknown. */
+      /** A timeout leaves the outcome of a `write` unknown. */
       readonly kind: 'read' | 'write';
       /** The result is a message or a `LargeResponse`. */
       run(request: never, call: UnaryEtcdCall): Promise<object>;
     }
   | {
-      /** It may last indefinitely, like a watch. gRPC may still declare it as unary. */
+      /** A stream may last indefinitely, like a watch. gRPC may still declare it as unary. */
       readonly kind: 'stream';
       run(
         requests: AsyncIterable<never>,

@@ -18,7 +18,7 @@ export const CODE = {
   unauthenticated: 16,
 } as const;
 
-/** Sessions store the keys of this table, so they never change. */
+/** Write sessions store the keys of this table on disk, so a key must never be renamed. */
 const FAILURES = {
   emptyKey: [CODE.invalidArgument, 'etcdserver: key is not provided'],
   keyNotFound: [CODE.invalidArgument, 'etcdserver: key not found'],
@@ -130,7 +130,7 @@ export function etcdError(failure: Failure, keyspace = ''): EtcdError {
   return new EtcdError(code, text.replaceAll('{name}', keyspace), failure);
 }
 
-/** For a failure that another node has reported, which may run a newer release. */
+/** Builds the error for a failure from another node, whose newer release may have more of them. */
 export function reportedError(failure: string, keyspace: string): EtcdError {
   // The check narrows the string to a key of the table.
   if (Object.hasOwn(FAILURES, failure)) return etcdError(failure as Failure, keyspace);

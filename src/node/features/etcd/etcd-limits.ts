@@ -4,15 +4,15 @@
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** These two are etcd's. `RequestLimits` has the limits that a keyspace can raise. */
+/** The TTL bounds are etcd's. `RequestLimits` has the limits that a keyspace can raise. */
 export const TTL_SECONDS_MIN = 2;
 export const TTL_SECONDS_MAX = 9_000_000_000;
 
 /** Keys are limited because every replica holds all of them in memory. */
 export const KEY_BYTES_MAX = 4 * KIB;
-/** In a transaction and all its nested ones, including the comparisons. */
+/** The most operations and comparisons in a transaction, including its nested transactions. */
 export const TOTAL_OPERATIONS_MAX = 4096;
-/** What the default limit on operations allows. Each level copies the response of the next. */
+/** The depth that the default operation limit allows. Each level copies the nested response. */
 export const NESTING_MAX = 128;
 /** Bounds what a request compares, copies or sorts by value. A KiB of value counts as a key. */
 export const VISITED_KEYS_MAX = 100_000;
@@ -20,7 +20,7 @@ export const VISITED_KEYS_MAX = 100_000;
 export const LEASES_MAX = 200_000;
 export const LEASE_ID_BYTES = 8;
 
-/** For the name of a user or a role. A token holds the first. */
+/** The longest name of a user or a role. A token contains the user's name. */
 export const AUTH_NAME_BYTES_MAX = KIB;
 /** The memory of decoded users and roles, for each of their encoded bytes. */
 export const AUTH_MEMORY_PER_BYTE = 10;
@@ -28,12 +28,12 @@ export const AUTH_MEMORY_PER_BYTE = 10;
 /** The highest revision, version or time that input may set. Counting on from it stays exact. */
 export const START_MAX = 2 ** 52;
 
-/** A leader sends this much at a time. */
+/** The limits on one page of keys or events that a replica returns. */
 export const PAGE_BYTES = MIB;
 export const PAGE_KEYS = 1000;
-/** The events in one fragment of a watch response, unless it has only one. */
+/** The size limit on the events in a fragment of a watch response. One event may exceed it. */
 export const FRAGMENT_BYTES_MAX = 1.5 * MIB;
-/** A larger response is sent page by page. As JSON, this one takes about 8 MiB. */
+/** The largest response that is held whole (about 8 MiB as JSON). A larger one is sent in pages. */
 export const HELD_BYTES_MAX = 6 * MIB;
 /** etcd's limit for a gRPC message. */
 export const RESPONSE_BYTES_MAX = 2 ** 31 - 1;

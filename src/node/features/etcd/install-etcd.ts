@@ -145,7 +145,7 @@ function creatingDefault(
     // An attempt to create it would need a quorum, which `Status` must not wait for.
     if (creation === undefined && leaders.localView(DEFAULT_KEYSPACE) !== undefined)
       creation = Promise.resolve();
-    // Without the call's signal, because other calls wait for it too.
+    // The creation ignores this call's signal, because other calls wait for it too.
     const { deadline } = stepOf(call, clock);
     creation ??= keyspaces.create({ name: DEFAULT_KEYSPACE }, { deadline }).catch((error) => {
       if (hasCode(error, 'PRECONDITION_FAILED')) return;

@@ -10,7 +10,7 @@ export interface ListCursor<Item> {
   next(context: KeyspaceContext): Promise<readonly Item[]>;
 }
 
-/** Takes the place of a field of a message. It is never empty, and can be read repeatedly. */
+/** Stands in for a field of a message. The list is never empty, and can be read repeatedly. */
 export class PagedList<Item extends object = object> {
   readonly open: () => ListCursor<Item>;
   /** The size of the field in protobuf, if it is known without reading the list. */
@@ -24,7 +24,7 @@ export class PagedList<Item extends object = object> {
 
 /** The result of a unary method whose message has paged lists. */
 export class LargeResponse {
-  /** Its nested transactions are objects, and not encoded. */
+  /** Nested transactions in the message are objects, not encoded bytes. */
   readonly message: object;
   /** Returns the client's error for a failure to read or send the lists. */
   readonly explain: (error: unknown) => unknown;
@@ -35,7 +35,7 @@ export class LargeResponse {
   }
 }
 
-/** For a response with one key or none. */
+/** Asserts that a response is not paged, which holds if it has at most one key. */
 export function whole<Response>(response: Response | LargeResponse): Response {
   assert(!(response instanceof LargeResponse), 'A response with a single key must not be paged');
   return response;

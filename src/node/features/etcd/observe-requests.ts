@@ -2,7 +2,7 @@
 
 export interface RequestListener {
   onArrival?(): void;
-  /** The method asks for the next request, or for no more. */
+  /** Called when the method has finished a request: it asks for the next one, or stops reading. */
   onDone?(): void;
 }
 

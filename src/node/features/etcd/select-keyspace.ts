@@ -13,8 +13,8 @@ export const KEYSPACE_HEADER = 'matrixkv-keyspace';
 export const STRICT_HEADER = 'matrixkv-keyspace-strict';
 
 /**
- * A client that cannot send the header logs in as the user of that name, with the keyspace as the
- * password. Its token then stands for the header, and is no credential.
+ * A client that cannot send `KEYSPACE_HEADER` logs in as the user `matrixkv-keyspace`, with the
+ * keyspace as the password. It gets this token, which replaces the header and is no credential.
  */
 export function selectorToken(keyspace: string): string {
   return `${KEYSPACE_HEADER}:${keyspace}`;

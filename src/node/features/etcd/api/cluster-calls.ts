@@ -1,4 +1,4 @@
-// What etcd's Maintenance service means for a keyspace. A member is a store.
+// etcd's Maintenance service for a keyspace. Each store counts as an etcd member.
 
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import {
@@ -45,7 +45,7 @@ export class ClusterCalls {
     this.#options = options;
   }
 
-  /** As in etcd, it needs no quorum. */
+  /** As in etcd, `Status` responds without a quorum. */
   async status(call: UnaryEtcdCall): Promise<StatusResponseInit> {
     const { router, leaders } = this.#options;
     const { header, value, authTag } = await leaders.view(call.keyspace);
@@ -82,7 +82,7 @@ export class ClusterCalls {
     return { header, alarms: isWanted && value.isFull ? [noSpace] : [] };
   }
 
-  /** There is nothing to defragment. */
+  /** Only checks the caller's permission, because a keyspace has nothing to defragment. */
   async defragment(call: UnaryEtcdCall): Promise<{ readonly header: ResponseHeader }> {
     return { header: (await readAsRoot(this.#options.router, call)).header };
   }

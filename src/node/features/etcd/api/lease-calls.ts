@@ -47,7 +47,7 @@ export class LeaseCalls {
       await router.status(context);
       throw etcdError('ttlTooLarge');
     }
-    // Positive, and long enough that `etcdctl` prints it with all its digits.
+    // A generated id is positive, and so large that `etcdctl` prints no leading zeros.
     const id = ID || (view(generateBytes(random, 8)).readBigUInt64BE() >> 2n) | (1n << 62n);
     const value = { id, ttlSeconds: Math.max(TTL, TTL_SECONDS_MIN), deadline: 0 };
     const { header } = await router.command({ case: 'grant', value }, context);

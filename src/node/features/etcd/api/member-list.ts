@@ -23,7 +23,7 @@ export interface MemberListOptions {
 const WILDCARD = /^(?:0\.0\.0\.0|::)$/;
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|::1)$/i;
 
-/** It needs no quorum. */
+/** Responds without a quorum, from the node's address book. */
 export async function memberList(
   call: EtcdCall,
   options: MemberListOptions,

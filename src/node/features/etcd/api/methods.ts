@@ -191,7 +191,7 @@ function serverStream<Request>(
   });
 }
 
-/** A unary call that waits for other clients. */
+/** Runs a unary method as a stream, because it may wait indefinitely for other clients. */
 function waiting<Request>(
   method: Typed<Request>,
   paths: Paths,

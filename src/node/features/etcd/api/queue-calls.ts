@@ -154,7 +154,7 @@ export class QueueCalls {
     }
   }
 
-  /** A caller that repeats its call keeps its place. */
+  /** Adds the caller's key to the queue. A caller that repeats its call keeps its place. */
   async #join(
     { name, value, lease: given }: CampaignRequest,
     call: EtcdCall,
@@ -244,7 +244,7 @@ export class QueueCalls {
   }
 }
 
-/** The first or the last key of the queue. */
+/** A request for the oldest (ASCEND) or the newest (DESCEND) key of the queue. */
 function queueOf(name: Uint8Array, sortOrder: Order): RangeRequest {
   const key = concatBytes(name, utf8('/'));
   const sortTarget = RangeRequest_SortTarget.CREATE;

@@ -32,11 +32,11 @@ const ALL_BY_REVISION = rangeRequest({
   sortTarget: RangeRequest_SortTarget.MOD,
   sortOrder: RangeRequest_SortOrder.ASCEND,
 });
-/** For each keyspace on a node. Each holds the leases and a page outside the memory budget. */
+/** Per keyspace and node. A snapshot holds all leases and a page outside the memory budget. */
 const SNAPSHOTS_MAX = 2;
-/** The leader keeps the revision no longer either. */
+/** How long a client may stall. The leader's safe point for the revision lasts no longer. */
 const STALL_MS_MAX = 60_000;
-/** The leader sorts all keys for a page, if it is the first one that it serves. */
+/** The timeout is long because a leader sorts all keys for the first page that it serves. */
 const PAGE_MS_MAX = 300_000;
 /** Below the limit on a message that most gRPC clients have. */
 const BLOB_BYTES_MAX = 1024 * 1024;
@@ -97,7 +97,7 @@ async function sendSnapshot(stream: Stream, users: Uint8Array): Promise<void> {
     // A lease that has ended since the revision must exist, or etcd would keep its keys forever.
     for (const { lease } of keys)
       if (lease !== 0n && !ttls.has(lease)) ttls.set(lease, TTL_SECONDS_MIN);
-    // Only a copy can have more leases than the limit, and they must all have ended just now.
+    // Only an imported keyspace can exceed `LEASES_MAX`, and those leases must have just ended.
     if (ttls.size > leasesMax) throw etcdError('compacted');
     for (const part of writer.add(keys)) send(part);
   };

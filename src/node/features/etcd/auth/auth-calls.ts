@@ -88,7 +88,7 @@ export class AuthCalls {
     return { header, roles: sortedNames(auth.roles.keys()) };
   }
 
-  /** It needs no user. A keyspace without users reports whether the cluster has `--auth`. */
+  /** Works without a login. A keyspace without users reports whether the cluster has `--auth`. */
   async status(call: UnaryEtcdCall): Promise<AuthStatusResponseInit> {
     const { header, auth } = await read(this.#router, call);
     // With `--auth`, the credential of a tenant may have been revoked since it was admitted.
@@ -98,7 +98,7 @@ export class AuthCalls {
     return { header, enabled, authRevision: auth.record.revision + 1 };
   }
 
-  /** With `--auth`, the password may be a token of the cluster, which it then returns. */
+  /** With `--auth`, the password may be a token of the cluster, which is returned as the token. */
   async authenticate(
     { name, password }: AuthenticateRequest,
     call: UnaryEtcdCall,
@@ -133,7 +133,7 @@ export class AuthCalls {
     return { header: {}, token: issueToken(call.keyspace, user, auth) };
   }
 
-  /** Other users must not spend the time that a hash takes. */
+  /** Checks for the role `root` first, so that other users cannot cause expensive hashing. */
   async #hash(password: string, call: KeyspaceContext): Promise<Uint8Array> {
     await readAsRoot(this.#router, call);
     return await this.#passwords.hash(password, call);
@@ -160,7 +160,7 @@ async function read(
   return { header, auth: await router.auth.at(call.keyspace, authTag) };
 }
 
-/** Undefined if it is malformed. */
+/** Decodes a password hash from a client. Returns undefined if it is malformed or too long. */
 function decodeHash(base64: string): Uint8Array | undefined {
   if (base64.length > 1024 || !BASE64.test(base64)) return undefined;
   return checkCost(Buffer.from(base64, 'base64'));

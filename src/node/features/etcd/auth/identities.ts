@@ -12,14 +12,14 @@ import { userOfToken } from './tokens.ts';
 
 /** A token or certificate that the keyspace can verify, also with authentication disabled. */
 export interface Provable extends Identity {
-  /** Undefined if the keyspace rejects it. */
+  /** The period in which the credential is valid. Undefined if the keyspace rejects it. */
   validityIn(auth: AuthState): Validity | undefined;
 }
 
 const ALWAYS: Validity = { notBefore: 0, notAfter: Number.POSITIVE_INFINITY };
 const WITHOUT_USERS: Permit = { authTag: AuthState.NONE.tag, user: '' };
 
-/** Without `--auth`. As in etcd, a keyspace ignores a token unless authentication is enabled. */
+/** A caller's identity without `--auth`. As in etcd, tokens count only while auth is enabled. */
 export function optionalIdentity(token: string | undefined, keyspace: string): Identity {
   const given = token === undefined ? undefined : tokenIdentity(token, keyspace);
   return {
@@ -40,7 +40,7 @@ export function tokenIdentity(token: string, keyspace: string): Provable {
   return { permitIn, validityIn };
 }
 
-/** The caller checks the dates. */
+/** The user is the certificate's common name. The caller must check the validity period. */
 export function certificateIdentity(certificate: Certificate): Provable {
   const user = commonNameOf(certificate, 'subject');
   const underAuthorities = cachedBy(

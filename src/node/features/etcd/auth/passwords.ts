@@ -6,10 +6,10 @@ import { DeadlineQueue } from '../../../../lib/retry/deadline-queue.ts';
 import { FairQueue, type KeyspaceQueuedCall } from '../client/fair-queue.ts';
 import { CODE, EtcdError } from '../etcd-error.ts';
 
-/** bcrypt ignores the rest. */
+/** bcrypt ignores the bytes of a password beyond this length. */
 export const PASSWORD_BYTES_MAX = 72;
 
-/** etcd's default. Each step doubles the time. */
+/** etcd's default bcrypt cost. Each increment doubles the hashing time. */
 const COST = 10;
 /** A tenant can set a hash, whose cost would otherwise occupy a thread for days. */
 const COST_MAX = 14;
@@ -53,7 +53,7 @@ export class Passwords {
   }
 }
 
-/** For a hash that a client has computed. */
+/** Rejects a hash from a client if its bcrypt cost would make logins too slow. */
 export function checkCost(hash: Uint8Array): Uint8Array {
   if (partsOf(hash).cost <= COST_MAX) return hash;
   throw new EtcdError(CODE.invalidArgument, `The bcrypt cost must be at most ${COST_MAX}`);

@@ -17,7 +17,7 @@ type Login = (
   call: UnaryEtcdCall,
 ) => Promise<AuthenticateResponseInit>;
 
-/** It never returns without selecting, because the client would then write to `default`. */
+/** The login selects the keyspace or fails, or else the client would write to `default`. */
 export function selectingLogin(auth: AuthCalls): Login {
   return async (request, call) => {
     if (request.name !== KEYSPACE_HEADER) return await auth.authenticate(request, call);

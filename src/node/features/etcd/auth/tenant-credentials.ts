@@ -40,7 +40,7 @@ export function identityOf(credential: Credential): Identity | undefined {
   return identities.get(credential);
 }
 
-/** Those of one connection. */
+/** Verifies and caches the keyspace credentials that one connection presents. */
 export class TenantCredentials {
   readonly #options: TenantCredentialsOptions;
   readonly #known = new Map<string, Entry>();
@@ -64,7 +64,7 @@ export class TenantCredentials {
     return credential;
   }
 
-  /** An outdated certificate stays so, because its client must connect again. */
+  /** An outdated certificate is not verified again, because its client must reconnect. */
   #isUsable({ credential, since }: Entry, isToken: boolean): boolean {
     if (credential.verification !== undefined || credential.hasPermissions) return true;
     const { clock, client } = this.#options;
@@ -72,7 +72,7 @@ export class TenantCredentials {
     return !isToken && client.certificateState() === 'outdated';
   }
 
-  /** Undefined for a certificate that the keyspace rejects too. */
+  /** Returns undefined for a certificate that both the cluster and the keyspace reject. */
   async #verify(
     identity: Provable,
     keyspace: string,

@@ -14,13 +14,13 @@ export function issueToken(keyspace: string, user: User, auth: AuthState): strin
   return claim + signature.digest('base64url');
 }
 
-/** Undefined for any other kind of token. It verifies nothing. */
+/** The keyspace that a token names, without verifying it. Undefined for other kinds of token. */
 export function keyspaceOfToken(token: string): string | undefined {
   const name = token.startsWith(PREFIX) ? token.split('.', 2)[1] : undefined;
   return name !== undefined && isKeyspaceName(name) ? name : undefined;
 }
 
-/** Undefined unless the token is valid. */
+/** Verifies the token and returns its user, or undefined if the token is not valid. */
 export function userOfToken(token: string, keyspace: string, auth: AuthState): string | undefined {
   const user = auth.users.get(Buffer.from(token.split('.', 3)[2] ?? '', 'base64url').toString());
   if (user === undefined || !auth.isEnabled) return undefined;

@@ -39,7 +39,7 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
   #running: Promise<void> = Promise.resolve();
   /** Callers share the next report, because the running one may be older than their replica. */
   #next: Promise<void> | undefined;
-  /** When the last report that has ended was sent. */
+  /** The send time of the most recent report that has succeeded or failed. */
   #sentAt = NEVER;
   #hasFailed = false;
 
@@ -64,13 +64,13 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
     return this.#leases.leftMs(replica) > 0 || !this.#usesCatalog(replica);
   }
 
-  /** For a peer, in whole milliseconds. */
+  /** The whole milliseconds left of the replica's serving lease, which a peer may take over. */
   leaseLeftMs(shardId: ShardId): number {
     const replica = this.#options.store.replica(shardId);
     return replica === undefined ? 0 : Math.floor(this.#leases.leftMs(replica));
   }
 
-  /** For a replica that may not serve yet. Asks Prophet, and rejects unless it may now. */
+  /** Asks Prophet for a serving lease, and rejects if the replica still may not serve. */
   async confirm(replica: Replica, { isStaleRead = false }: LocalRead): Promise<void> {
     const { clock } = this.#options;
     // A stale read promises nothing, so it only waits until the node has tried to reach Prophet.
@@ -93,7 +93,7 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
   /** Creates the local replica of a shard that Prophet has placed. */
   async createReplica(meta: ShardMeta): Promise<void> {
     const { store } = this.#options;
-    // A dropped shard of the same name is in the way.
+    // A dropped shard of the same keyspace still holds the range here. A report removes it.
     if ((store.routeAt(meta.start)?.meta.id ?? meta.id) !== meta.id) await this.report();
     await store.createInitial(meta);
   }
@@ -128,7 +128,7 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
     for (const shardId of dropped) store.lifecycle.dropShard(shardId);
   }
 
-  /** A split whose new part belongs to no shard. The next report repeats one that has failed. */
+  /** Shrinks the range with a split that drops the first part. The next report retries it. */
   #narrow(replica: Replica, generation: number): void {
     const { clock, store } = this.#options;
     const { meta, isLeader } = replica;
@@ -146,13 +146,13 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
       shardId: replica.shardId,
       generation: replica.meta.epoch.generation,
       hasLeader: replica.leader !== NO_ID,
-      // A lost quorum may have switched to the replacement.
+      // The other replicas may have switched to the replacement before they were lost.
       revision: Math.max(state?.revision ?? 0, state?.spare?.revision ?? 0),
       isRetired: state?.isRetired ?? false,
     };
   }
 
-  /** The last shard has no keyspace, and is reported only until it is narrow. */
+  /** The replicas to report. The last shard has no keyspace, and counts only until it is narrow. */
   #replicas(): readonly Replica[] {
     return this.#options.store.context.host
       .ordered()
@@ -160,7 +160,7 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
       .filter((replica) => this.#usesCatalog(replica));
   }
 
-  /** Of any kind, because a corrupt replica may have lost its range. */
+  /** Lists quarantined replicas of every shard kind, because a corrupt one may have no range. */
   #quarantined(): readonly KeyspaceReplica[] {
     const { store, clusterVersion } = this.#options;
     const corrupt = clusterVersion() >= CATALOG_VERSION ? store.quarantined() : [];
@@ -170,7 +170,7 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
       .map(({ meta }) => ({ shardId: meta.id, ...unknown }));
   }
 
-  /** A narrow range proves the version, also to a node that has not learned it yet. */
+  /** A narrow range proves that the cluster has the catalog, even if this node's version lags. */
   #usesCatalog({ meta }: Replica): boolean {
     return this.#options.clusterVersion() >= CATALOG_VERSION || isNarrow(meta);
   }

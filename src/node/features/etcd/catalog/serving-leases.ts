@@ -19,13 +19,13 @@ export class ServingLeases {
     this.#options = options;
   }
 
-  /** 0 without a valid lease. */
+  /** The time left of the replica's serving lease, or 0 if it has none. */
   leftMs(replica: Replica): number {
     const endsAt = this.#endsAt.get(replica);
     return endsAt === undefined ? 0 : Math.max(0, endsAt - this.#options.clock.now());
   }
 
-  /** It counts from when the request was sent, because the response may have been delayed. */
+  /** The lease runs from when the request was sent, because the response may have been delayed. */
   grant(replica: Replica, sentAt: number, forMs = SERVING_LEASE_MS): void {
     if (forMs > 0)
       this.#endsAt.set(replica, Math.max(sentAt + forMs, this.#endsAt.get(replica) ?? 0));

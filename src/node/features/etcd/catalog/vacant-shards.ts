@@ -17,7 +17,7 @@ export interface VacantShardsOptions extends StoreContext {
   readonly onRetired: () => void;
 }
 
-/** Longer than a call is retried by default, because the shard's sessions detect duplicates. */
+/** Longer than a call's default retries, which need the shard's sessions to detect duplicates. */
 const VACANT_MS = 15_000;
 const CHECK_EVERY_MS = 2500;
 
@@ -25,7 +25,7 @@ export class VacantShards implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly #options: VacantShardsOptions;
   readonly #shards: ShardAccess<KeyspaceMachine>;
-  /** A new keyspace of the name raises the revision, so an equal one means no use in between. */
+  /** Creating a keyspace raises the revision, so an unchanged one proves a continuous vacancy. */
   readonly #vacancies = new WeakMap<Replica, { since: number; revision: number }>();
 
   constructor(options: VacantShardsOptions) {

@@ -67,14 +67,14 @@ function checkLimits(limits: Partial<RequestLimits>): void {
     throw invalid(`The limit on operations must be between ${low.maxTxnOps} and ${high.maxTxnOps}`);
 }
 
-/** Undefined if the changes have none. */
+/** Returns undefined if the changes contain no authentication settings. */
 export function authSettingsOf(changes: KeyspaceChanges): KeyspaceAuthSettings | undefined {
   const { authEnabled: enabled, clientAuthorities: pem } = changes;
   if (enabled === undefined && pem === undefined) return undefined;
   return { enabled, clientAuthorities: pem && checkAuthorities(pem) };
 }
 
-/** Keeps only the certificates, in case the text also has a key. */
+/** Keeps only the certificates, in case the text also contains a private key. */
 function checkAuthorities(pem: string): string {
   if (pem.length > CLIENT_AUTHORITIES_BYTES_MAX)
     throw invalid(`The client authorities exceed ${formatSize(CLIENT_AUTHORITIES_BYTES_MAX)}`);

@@ -8,7 +8,7 @@ import { etcdError, type Failure, failureOf } from '../etcd-error.ts';
 import { AuthState } from '../state/auth/auth-state.ts';
 import { rangeOf } from '../state/positions.ts';
 
-/** Whose permissions apply to a call, and the `AuthState` that says so. */
+/** The user whose permissions apply to a call, and the tag of the `AuthState` that was used. */
 export interface Permit {
   readonly authTag: number;
   /** Empty if everything is allowed. */
@@ -25,9 +25,9 @@ export interface Identity {
 export interface AuthCopiesOptions {
   readonly clock: Clock;
   clusterVersion(): number;
-  /** What the node's own replica has applied. */
+  /** The users and roles that the node's own replica has applied, if there is a replica. */
   local(keyspace: string): AuthState | undefined;
-  /** A linearizable read. The bytes are empty if the tag is `knownTag`. */
+  /** Reads the users and roles linearizably. The value is empty if their tag is `knownTag`. */
   fetch(
     request: { readonly keyspace: string; readonly deadline: number },
     knownTag: number,
@@ -48,7 +48,7 @@ const FETCHES_MAX = 128;
 
 export class AuthCopies {
   readonly #options: AuthCopiesOptions;
-  /** The oldest comes first. */
+  /** In insertion order, so that the oldest copy is evicted first. */
   readonly #copies = new Map<string, AuthState>();
   readonly #fetches = new Map<string, Fetches>();
   #bytes = 0;
@@ -57,12 +57,12 @@ export class AuthCopies {
     this.#options = options;
   }
 
-  /** Undefined if the keyspace has never been asked, or has no users. */
+  /** The cached copy. Undefined if it was never fetched, was evicted, or would be empty. */
   known(keyspace: string): AuthState | undefined {
     return this.#copies.get(keyspace);
   }
 
-  /** Undefined if the copy rejects the caller, which `confirm` must then decide. */
+  /** The permit according to the copy. Undefined for a denial, which `confirm` must check. */
   guess(keyspace: string, identity: Identity): Permit | undefined {
     const permit = identity.permitIn(this.known(keyspace) ?? AuthState.NONE);
     return typeof permit === 'string' ? undefined : permit;
@@ -86,7 +86,7 @@ export class AuthCopies {
     return isNewer ? this.#keep(keyspace, local) : await this.current(keyspace);
   }
 
-  /** It includes every change that was acknowledged before the call. */
+  /** Fetches a state that includes every change that was acknowledged before this call. */
   current(keyspace: string): Promise<AuthState> {
     const fetches = this.#fetches.get(keyspace) ?? { running: Promise.resolve(), next: undefined };
     if (fetches.next !== undefined) return fetches.next;

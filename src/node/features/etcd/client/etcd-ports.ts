@@ -14,7 +14,7 @@ export interface EtcdPortsOptions extends FanOutOptions {
 }
 
 const CHECK_MS = 1000;
-/** A node may have restarted with other ports. */
+/** Known ports are fetched again this often, because a node may restart with other ports. */
 const CHECKS_PER_REFRESH = 30;
 
 export class EtcdPorts {
@@ -35,7 +35,7 @@ export class EtcdPorts {
     return this.#known.get(storeId) ?? [];
   }
 
-  /** A node with such ports asks ahead, so that it can list a node that is down by then. */
+  /** A node with etcd ports polls in advance, so that it can later list a node that is down. */
   start(): void {
     if (this.own.length === 0) return;
     let checks = 0;

@@ -24,9 +24,9 @@ export interface KeyspaceQueuedCall extends QueuedCall {
 
 /** The share of the capacity that a keyspace may hold even if nothing is free. */
 const GUARANTEED_SHARE = 1 / 32;
-/** How long after its call a keyspace still counts as a neighbor. */
+/** How long the queue counts as contended after calls of two different keyspaces. */
 const CONTENDED_MS = 2000;
-/** More than a node has watchers. A stream can wait with many renewals. */
+/** Exceeds a node's limit on watchers, because one stream can have many renewals waiting. */
 const WAITING_MAX = 16_384;
 
 export class FairQueue {

@@ -125,7 +125,7 @@ export class KeyspaceAdmin implements KeyspaceService {
       // A vacant shard may be dropped between the two steps.
       for (let isCreated = false; !isCreated; ) {
         await shards.create(context);
-        // The floor asks the first native shard, which an open keyspace must not wait for.
+        // Fail early if the keyspace exists, because the floor waits for the first native shard.
         if (source === '' && (await this.#find(context))?.phase === 'open')
           throw etcdError('keyspaceExists', name);
         const floor = source === '' ? this.#floor(context) : revisionFloor(this.#options, context);
@@ -247,7 +247,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     );
   }
 
-  /** For a restore: the names of keyspaces that were created before it may have been in use. */
+  /** Raises the revisions of keyspaces created before a restore, whose names may have been used. */
   async skipLostRevisions(limit: WaitLimit): Promise<void> {
     for (const { name, phase, source } of await this.list(limit)) {
       if (phase !== 'open' || source !== '') continue;
@@ -270,7 +270,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     return await surveyKeyspaces(entries, { clock, find, deadline: limit.deadline, patienceMs });
   }
 
-  /** False if the keyspace is not open. It waits for a purge for up to half the timeout. */
+  /** Returns false unless the keyspace is open. Waits up to half the timeout for a purge. */
   #replace(request: RequestOf<'create'>, limit: WaitLimit): Promise<boolean> {
     const { clock, router } = this.#options;
     const { name, from } = request;
@@ -301,7 +301,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     if (request.readOnly !== undefined) await check('readOnly');
   }
 
-  /** 0 until all nodes are upgraded, because an older replica applies it only to an import. */
+  /** Returns 0 until all nodes are upgraded, as old replicas apply a floor only to imports. */
   async #floor(context: KeyspaceContext): Promise<number> {
     const floor = await revisionFloor(this.#options, context);
     if (floor === 0) return 0;

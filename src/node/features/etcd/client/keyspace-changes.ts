@@ -33,7 +33,7 @@ const LEASE_LOOKUPS = { itemsMax: 32, bytesMax: 0 };
 export class KeyspaceChanges implements ChangeService {
   readonly #options: KeyspaceChangesOptions;
   readonly #router: KeyspaceRouter;
-  /** It never changes, so a continuous backup outlasts an outage of Prophet. */
+  /** Cached because it never changes, so that a continuous backup survives an outage of Prophet. */
   #instanceId: string | undefined;
 
   constructor(router: KeyspaceRouter, options: KeyspaceChangesOptions) {
@@ -83,7 +83,7 @@ export class KeyspaceChanges implements ChangeService {
     return { keys, leases, next: must(page.next, 'A page of the history must have an end') };
   }
 
-  /** The history has no grants. The TTL is 0 if the lease has ended. */
+  /** Looks up the TTL, because the history has no lease grants. It is 0 if the lease has ended. */
   async #lease(id: bigint, context: KeyspaceContext): Promise<KeyspaceLease> {
     const call = { case: 'lease', value: { ID: id, keys: false } } as const;
     const { value } = await this.#router.read(call, 'lease', context);

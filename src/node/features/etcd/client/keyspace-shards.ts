@@ -36,7 +36,7 @@ export class KeyspaceShards {
     this.#options = options;
   }
 
-  /** In the order of their names. A shard may be vacant. */
+  /** Lists the shards by keyspace name, including vacant ones. */
   async list(context: KeyspaceContext): Promise<readonly CatalogEntry[]> {
     const walked = this.#hasCatalog ? undefined : await this.#walk(context).catch(ignoreNotFound);
     return walked ?? (await this.#options.prophet.listKeyspaces({}, context.deadline)).keyspaces;
@@ -52,7 +52,7 @@ export class KeyspaceShards {
       const request = { name, lostStoreIds: lost.map(({ id }) => id) };
       const { shard } = await prophet.placeKeyspace(request, deadline);
       if (keyspaceOf(shard) === name) return this.#announce(shard, deadline);
-      // The first keyspace ends the native keys, and a shard of an earlier release may be wide.
+      // Split first if this is the first keyspace, or if an old, wide shard covers the name.
       await this.#split(context);
       await sleep(clock, POLL_MS, signal);
     }
@@ -67,7 +67,7 @@ export class KeyspaceShards {
     await prophet.giveUpKeyspace({ name, shardId, revisionFloor: clockFloor(clock) }, deadline);
   }
 
-  /** False proves nothing, but a cluster with a catalog then fails the older calls as not found. */
+  /** The node's version may lag. A cluster with a catalog then fails the old calls as not found. */
   get #hasCatalog(): boolean {
     return this.#options.clusterVersion() >= CATALOG_VERSION;
   }

@@ -1,5 +1,5 @@
-// What a node knows about the leader of a keyspace, also while there is none. Every member of an
-// etcd knows that from its own Raft state, but a node may have no replica, so it also asks.
+// What a node knows about the leader of a keyspace, even while there is none. An etcd member reads
+// that from its own Raft state, but a node may have no replica, so it also probes the leader.
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
@@ -68,7 +68,7 @@ export class LeaderMonitor {
     this.#options = options;
   }
 
-  /** It sends nothing while the local replica has a leader. */
+  /** Probes the leader only if no local replica knows one, and none has responded recently. */
   async hasLeader(keyspace: string): Promise<boolean> {
     if (this.#isLedLocally(keyspace)) return true;
     const respondedAt = this.#probes.get(keyspace)?.respondedAt ?? NEVER;
@@ -154,7 +154,7 @@ export class LeaderMonitor {
     return outcome;
   }
 
-  /** Never rejects. It outlasts impatient callers, so that a distant leader is found again. */
+  /** Never rejects. A probe runs on after its callers give up, so that it finds a slow leader. */
   async #probe(keyspace: string, probes: Probes): Promise<Outcome> {
     const { clock, router } = this.#options;
     const deadline = clock.now() + LEADERLESS_MS;
@@ -206,7 +206,7 @@ export class LeaderMonitor {
     return replica?.leader === NO_ID ? replica.leaderlessMs : 0;
   }
 
-  /** The shard that holds the keyspace's key, which is another one if it does not exist. */
+  /** The replica whose range has the keyspace's key. It may belong to a neighboring keyspace. */
   #replicaOf(keyspace: string): Replica | undefined {
     const { store, addresses } = this.#options;
     const route = store.routeAt(addresses.of(keyspace).start);

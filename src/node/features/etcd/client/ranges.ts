@@ -14,7 +14,7 @@ import type { KeyspaceContext, KeyspaceRouter, Reply } from './keyspace-router.t
 
 export interface RangeQuery {
   readonly request: RangeRequest;
-  /** Without it, the read is linearizable. */
+  /** The point in the history to read at. If it is absent, the read is linearizable. */
   readonly position?: Position | undefined;
 }
 
@@ -94,7 +94,7 @@ async function attemptRanges(
 ): Promise<RangeResult[]> {
   const held: RangeResult[] = [];
   const measured: Measured[] = [];
-  // It is 0 for a linearizable read, which is the only one of its response.
+  // `oldest` is 0 for a linearizable read, which is always the only range of its response.
   const oldest = Math.min(...queries.map(({ position }) => position?.revision ?? 0));
   let bytes = 0;
   for (const query of queries) {
@@ -139,7 +139,7 @@ export function isPaged({ kvs }: RangeResult): boolean {
   return kvs instanceof PagedList;
 }
 
-/** What the first page of a range has told, without its keys. */
+/** What the first page of a range reported, without its keys. */
 interface Measured {
   readonly summary: Omit<RangeResponse, 'kvs'>;
   readonly fixed: RangeQuery;

@@ -26,23 +26,23 @@ const FLOOR_MAX = 1e14 - 1e12;
 /** Longer than a failover of the first native shard. */
 const ORIGIN_TIMEOUT_MS = 4000;
 
-/** 0 in a cluster that is known never to have been restored or recovered. */
+/** The lowest revision for a new keyspace. It is 0 if no restore or recovery can have occurred. */
 export async function revisionFloor(
   { clock, clusterId, origin }: RevisionFloorOptions,
   context: CallContext,
 ): Promise<number> {
   const now = clock.now();
   const deadline = now + Math.min(ORIGIN_TIMEOUT_MS, (context.deadline - now) / 2);
-  // A floor is always safe, so a keyspace need not depend on that shard.
+  // If that shard does not respond, assume a restore, because a floor is always safe.
   const { isRestored = true, lastVersion = 0 } =
     (await origin({ ...context, deadline }).catch(ignoreCallFailure)) ?? {};
   if (!isRestored && plansBehind(clusterId) === 0) return 0;
-  // The version has the time of the restore or recovery, in case this node's clock is wrong.
+  // The version encodes the time of the restore or recovery, in case this node's clock is wrong.
   const floor = Math.max(clockFloor(clock), plausible(revisionFloorOf(lastVersion)));
   return aboveLostRevisions({ revision: 0, floor });
 }
 
-/** Above the revisions of every keyspace that has not been ahead of the clock. */
+/** A revision from the wall clock. It exceeds that of any keyspace that never outran the clock. */
 export function clockFloor(clock: Clock): number {
   return plausible(revisionFloorAt(clock.wallNow()));
 }

@@ -30,7 +30,7 @@ export async function surveyKeyspaces(
   const waiting = [...entries];
   const work = async (): Promise<void> => {
     for (let entry = waiting.pop(); entry !== undefined; entry = waiting.pop()) {
-      // Even if all the others are lost, each of them gets its share of the time.
+      // Each keyspace gets a share of the remaining time, even if all the others time out.
       const shareMs = (deadline - clock.now()) / (1.1 + waiting.length / AT_ONCE);
       try {
         const status = await find(entry.name, clock.now() + Math.min(patienceMs, shareMs));

@@ -3,9 +3,9 @@
 // A group is only the first attempt of its writes. Each has its own stamp, so if the group fails
 // for any reason, each continues alone, with its own deadline and signal, and is applied once.
 //
-// Nothing waits for company. A write leaves at once if its keyspace has no other in flight, and
-// otherwise with those that arrive in the same iteration of the event loop. `FairQueue` bounds a
-// group, because each of its writes holds its own share.
+// No write waits for a group to fill. A write leaves at once if its keyspace has no other in
+// flight, and otherwise with those that arrive in the same iteration of the event loop. `FairQueue`
+// bounds a group, because each of its writes holds its own share.
 
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
@@ -71,11 +71,11 @@ export class WriteGroups {
     return member;
   }
 
-  /** The caller calls the result when the write has ended. */
+  /** Returns a function that the caller must call when the write has ended. */
   #add(member: Member): () => void {
     const { keyspace } = member.context;
     const tenant = this.#tenants.get(keyspace) ?? { writes: 0, group: undefined };
-    // Even a lone write opens a group first, which then leaves in the same frame or turn.
+    // Open the group even for a lone write, so that it leaves in that write's frame or turn.
     const group = tenant.group ?? this.#open(tenant);
     tenant.writes += 1;
     if (tenant.writes > 1) group.push(member);

@@ -18,7 +18,7 @@ import type { Transaction } from '../state/transaction.ts';
 import { isFiltered } from './range-order.ts';
 
 export interface CommandCost {
-  /** The stored values that it writes again. */
+  /** The size of the stored values that puts with `ignoreValue` write again. */
   copiedBytes: number;
   /** In the unit of `Steps`. */
   total: number;
@@ -31,7 +31,7 @@ const RANGE_KEYS_MIN = 16;
 /** A sort compares each key a few times. */
 const SORTED_KEY_COST = 4 * ITEM_COST;
 
-/** Counts all branches. The ranges that it reads are calls of their own. */
+/** Counts all branches. Range operations are free here, because separate calls read them. */
 export function estimateCost(transaction: Transaction, index: KeyIndex): CommandCost {
   const cost = { copiedBytes: 0, total: 0 };
   const valueBytesOf = (key: Uint8Array): number => index.latest(toMapKey(key))?.valueBytes ?? 0;
@@ -67,7 +67,7 @@ export function estimateRangeCost(query: KeyspaceRange, index: KeyIndex): number
   return pageKeys * RECORD_COST + (offset > 0 ? 0 : keys * visitCostOf(request));
 }
 
-/** The further pages that a node reads before it responds. Larger responses are streamed. */
+/** Counts the further pages that a node reads before it responds. Larger responses are streamed. */
 export function estimateContinuations({ request }: KeyspaceRange, index: KeyIndex): number {
   if (request === undefined || request.countOnly) return 0;
   const keys = Math.min(estimateKeys(request, index), request.limit || Number.POSITIVE_INFINITY);

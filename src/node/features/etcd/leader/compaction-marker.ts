@@ -31,7 +31,7 @@ function isMarker({ compare, success, failure }: Transaction): boolean {
   );
 }
 
-/** Includes those that are compacted but not trimmed, because a client can delay a trim. */
+/** Includes markers that are compacted but not trimmed, because a client can delay a trim. */
 function countMarkers(index: KeyIndex): number {
   let count = 0;
   for (let change = index.latest(KEY); change && count < MARKERS_MAX; change = change.previous)

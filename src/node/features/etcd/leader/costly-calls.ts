@@ -43,7 +43,7 @@ export class CostlyCalls {
     return this.#cheap.of(leader).run(call, work, Math.max(cost, RECORD_COST));
   }
 
-  /** For cheap writes that must not wait together. Throws OVERLOADED if they would have to. */
+  /** Starts a write group without queueing it. Throws OVERLOADED if it would have to wait. */
   runAtOnce<Result>(
     { leader, call, cost }: WeighedCall,
     work: () => Promise<Result>,

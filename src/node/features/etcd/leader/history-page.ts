@@ -14,7 +14,7 @@ import type { Source } from './range-order.ts';
 export interface HistoryQuery {
   readonly from: Position;
   readonly lastRevision: number;
-  /** Without it, the page has all events, with their previous values. */
+  /** Filters the events. If it is undefined, the page has all events, with previous values. */
   readonly watch: WatchCreateRequest | undefined;
 }
 

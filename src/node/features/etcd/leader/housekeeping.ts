@@ -54,13 +54,13 @@ const TRIM_DELAY_MS = 2000;
 const SAFE_POINT_MS = 60_000;
 /** Beyond this, the reader that has paused longest loses its safe point. */
 const SAFE_POINTS_MAX = 4096;
-/** Below this used part of the quota and the index memory, no safe point is ended. */
+/** Safe points may be ended early once this fraction of the quota or the index memory is used. */
 const SAFE_POINTS_USED_MAX = 0.9;
 const MARKS_PER_RETENTION = 10;
 /** A keyspace that uses 80 % of its quota is compacted early if its history takes 10 %. */
 const EARLY_COMPACTION = { usedMin: 0.8, historyMin: 0.1 };
 
-/** One for each replica, because a follower must know the age of revisions when it is elected. */
+/** Followers have an instance too, because a new leader must know the age of the revisions. */
 export class Housekeeping {
   readonly #replica: Replica<KeyspaceMachine>;
   readonly #options: HousekeepingOptions;
@@ -68,7 +68,7 @@ export class Housekeeping {
   #marks: Mark[] = [];
   /** The compaction that is trimmed next. */
   #compaction: Mark | undefined;
-  /** The revisions that paged reads still need, by reader, or else by the negated revision. */
+  /** The safe points by reader id. Readers without an id use the negated revision as the key. */
   readonly #safePoints = new Map<number, SafePoint>();
   /** The revisions that the reads in progress need. A keyspace runs at most two. */
   readonly readings: number[] = [];
@@ -105,7 +105,7 @@ export class Housekeeping {
     });
   }
 
-  /** Called at each tick, and after each of its commands. */
+  /** Returns the next command to propose. Called at each tick while none is in flight. */
   next(): Action | undefined {
     const { machine, hasAppliedOwnTerm } = this.#replica;
     const now = this.#options.clock.now();
@@ -155,7 +155,7 @@ export class Housekeeping {
     return revision > trimmed ? { case: 'trim', value: revision } : undefined;
   }
 
-  /** A slow reader renews its safe point with each page, so it could keep writers out for hours. */
+  /** Ends safe points if space is short, because a slow reader could block writes for hours. */
   #endCostlySafePoints(trimmed: number): void {
     const { disk, memory, observer } = this.#options;
     const replica = this.#replica;

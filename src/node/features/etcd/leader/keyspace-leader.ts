@@ -90,7 +90,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
         authTag: isOwn ? replica.machine.auth.tag : 0,
       };
     }
-    // The name may have a new shard by now, so this one cannot say that it is vacant.
+    // The keyspace may have a new shard by now, so a retired shard must not report it as missing.
     if (replica?.machine.state.isRetired !== true) return response;
     throw new MatrixError('SHARD_NOT_FOUND', `Shard ${call.shardId} is retired`);
   }
@@ -168,7 +168,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     }
   }
 
-  /** The leader asks, because the caller does not know which shard its command will reach. */
+  /** The leader asks Prophet for the name's last revision, as only it knows which shard is used. */
   async #create(
     command: KeyspaceCommand,
     state: KeyspaceState,
@@ -179,7 +179,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     return await this.#writes.run({ ...command, action: { case: 'create', value } }, call);
   }
 
-  /** For a keyspace without a shard. It confirms the leadership first, or it could miss a split. */
+  /** Handles a keyspace without a shard. Confirms leadership first, or it could miss a split. */
   async #executeAtNeighbour(call: Call): Promise<KeyspaceResponse> {
     const { host, kindOf } = this.#options;
     const meta = host.userShard(call.shardId)?.meta;

@@ -13,7 +13,7 @@ import type { KeyspaceCall } from './leader-call.ts';
 type Name = 'keyspace' | 'keyspaceRead';
 
 export const KEYSPACE = operation('keyspace');
-/** For large results. Never for a write, because a call runs again if its result does not fit. */
+/** Carries reads with large results. Never a write: a call reruns if its result does not fit. */
 export const KEYSPACE_READ = operation('keyspaceRead');
 
 function mayBeCostly({ case: type, value }: KeyspaceCall['call']): boolean {

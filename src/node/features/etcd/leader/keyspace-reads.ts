@@ -1,6 +1,6 @@
-// Executes the reads of keyspaces, at the leader or at a follower of the node that a client has
+// Executes the reads of keyspaces, at the leader or at a follower on the node that a client has
 // called. A read runs in steps, on its keyspace's share of the thread. Commands are applied between
-// them, so it reads at one position.
+// the steps, so a read uses one fixed position in the history.
 
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
@@ -37,7 +37,7 @@ export interface KeyspaceReadsOptions extends Pick<StoreContext, 'clock' | 'flus
   housekeepingOf(leader: Leader): Housekeeping;
 }
 
-/** The values that all sorts by value hold together. It fits the largest one. */
+/** The memory for the values of all concurrent sorts by value. The largest allowed sort fits. */
 const SORT_BYTES_MAX = 200 * 1024 * 1024;
 
 export class KeyspaceReads {
@@ -201,7 +201,7 @@ export class KeyspaceReads {
       for (;;) {
         if (machine.revisions !== revisions) throw leader.notLeader();
         requireReadable(leader);
-        // A trim that was proposed before the safe point, or by another leader.
+        // A trim can still pass the position if it was proposed earlier, or by another leader.
         if (isBefore(position, machine.trimmed))
           throw leader.isLeader ? etcdError('compacted') : leader.notLeader();
         const next = steps.next();
@@ -241,7 +241,7 @@ function weigh(leader: Leader, call: Call): WeighedCall {
   return { leader, call: { ...call, isContinued, continuations }, cost };
 }
 
-/** The records of a replica that is removed or replaced disappear. */
+/** Throws if the replica is removed or installs a snapshot, because its records then disappear. */
 function requireReadable(leader: Leader, loadingSource?: string): void {
   if (!leader.isActive || leader.isInstalling) throw leader.notLeader();
   if (loadingSource === undefined) leader.machine.requireOpen();

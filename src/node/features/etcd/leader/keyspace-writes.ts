@@ -42,11 +42,11 @@ type Session = KeyspaceCommand['session'];
 type Proposed = Pick<KeyspaceCommand, 'action'> &
   Partial<Pick<KeyspaceCommand, 'session' | 'isExempt' | 'authTag' | 'user'>>;
 
-/** A command, and what it takes. */
+/** A command with the resources that it needs. */
 interface Write extends Proposed {
-  /** What it adds to the index. */
+  /** The bytes that the command adds to the index. */
   readonly growthBytes: number;
-  /** The stored values that it writes again. */
+  /** The size of the stored values that puts with `ignoreValue` write again. */
   readonly copiedBytes: number;
   readonly cost: number;
 }
@@ -123,7 +123,7 @@ export class KeyspaceWrites {
     return respond(leader, resultOf(outcome, leader));
   }
 
-  /** Resolves with the encoded outcomes. A failure is `not-applied` only if it is for all. */
+  /** Resolves with the encoded outcomes. An error is `not-applied` only if no write was applied. */
   #propose(leader: Leader, writes: readonly Write[], { deadline }: Call): Promise<Uint8Array[]> {
     const commands = writes.map((write) => this.encode(leader, write));
     const release = this.#admit(leader, writes, commands);
@@ -157,7 +157,7 @@ export class KeyspaceWrites {
     });
   }
 
-  /** Reserves disk space and index memory, or throws. The result releases the memory. */
+  /** Reserves disk space and index memory, or throws. The returned function frees the memory. */
   #admit(
     leader: Leader,
     writes: readonly Write[],

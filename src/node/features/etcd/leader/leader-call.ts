@@ -33,7 +33,7 @@ export function hasReached({ machine }: Leader, { revision, subRevision }: Posit
   return machine.state.revision >= (subRevision === 0 ? revision - 1 : revision);
 }
 
-/** A paused read passes the revision at which it began. */
+/** Builds the response. A read that ran in steps passes the revision at which it began. */
 export function respond(
   { machine, term }: Leader,
   result: Result,

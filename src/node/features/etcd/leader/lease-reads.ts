@@ -18,13 +18,13 @@ import { deadlineOf } from '../state/leases.ts';
 
 const LEASE_KEYS_BYTES_MAX = 4 * PAGE_BYTES;
 
-/** An unknown lease has a TTL of -1. The history from its first step on must be held. */
+/** An unknown lease has a TTL of -1. The caller must prevent trims past the starting revision. */
 export function* timeToLive(
   { machine, term }: Replica<KeyspaceMachine>,
   { ID, keys: wantsKeys }: LeaseTimeToLiveRequest,
 ): Steps<LeaseTimeToLiveResponse> {
   const { index } = machine.revisions;
-  // The keys of a lease have no history, so they would show a part of the revision.
+  // A lease's key set has no history, so it would expose a half-applied revision.
   if (wantsKeys && machine.isWriting)
     throw new MatrixError('UNAVAILABLE', 'The keyspace is applying a large command');
   const lease = machine.leases.get(ID);
@@ -52,7 +52,7 @@ export function* listLeases({ leases }: KeyspaceMachine): Steps<KeyspaceLease[]>
   return listed;
 }
 
-/** Eight bytes each, which takes no time to forward, and in the order of their deadlines. */
+/** Packs the lease ids by deadline, eight bytes each, so that a node can forward them cheaply. */
 export function* packLeaseIds(machine: KeyspaceMachine): Steps<Uint8Array> {
   const leases = yield* listLeases(machine);
   const leaseAt = (at: number): KeyspaceLease => must(leases[at], 'A listed lease must exist');

@@ -8,7 +8,7 @@ import { ALL_KEYS, after } from '../state/positions.ts';
 import { toKeyValue } from '../state/revisions.ts';
 import type { Source } from './range-order.ts';
 
-/** It does not pause, because no history keeps the keys that an amendment erases meanwhile. */
+/** Reads the page in one step, because an amendment erases keys and leaves no history of them. */
 export function readLoadedPage(
   { lastKey, revision }: { readonly lastKey: Uint8Array; readonly revision: number },
   { revisions, flushed }: Source,

@@ -43,7 +43,7 @@ export interface RemainingKeys {
   readonly endPage?: (isLast: boolean) => void;
 }
 
-/** The ids of the changes in the sorted ranges that are being read, so that no page sorts again. */
+/** Caches the sorted change ids of the ranges being read, so that later pages do not sort again. */
 const ORDERS = new WeakMap<Revisions, Map<string, Uint32Array>>();
 const ORDERS_MAX = 4;
 
@@ -100,7 +100,7 @@ function* batchesOf(ids: Uint32Array, { index }: Revisions): Generator<Batch> {
   }
 }
 
-/** Keys that compare equal stay in ascending order. */
+/** Returns the change ids in the requested order. Ties stay in ascending key order. */
 function* sorted(query: PageQuery, { revisions, flushed, charge }: RangeSource): Steps<number[]> {
   const { request } = query;
   const { sortTarget, sortOrder, limit } = request;

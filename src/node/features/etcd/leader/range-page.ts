@@ -18,7 +18,7 @@ export function* readRangePage(
   const { request, position, offset, isFirst } = query;
   const { revisions, flushed } = source;
   const { limit, keysOnly, countOnly } = request;
-  // Otherwise the first page visits all keys anyway.
+  // Without a limit or a filter, the first page visits all keys and counts them as it goes.
   const needsCount = isFirst && (countOnly || limit > 0 || isFiltered(request));
   const count = needsCount ? (yield* revisions.index.count(rangeOf(request), position)).live : 0;
   const kvs: KeyValue[] = [];

@@ -24,12 +24,12 @@ export interface SpaceReviewOptions extends StoreContext {
 const REVIEW_MS = 1000;
 /** A keyspace that hovers at its limit is logged this often. */
 const LOG_EVERY_MS = 60_000;
-/** The used part of its limit from which a keyspace is compacted early. */
+/** A keyspace is compacted early once it uses this fraction of its memory limit. */
 const SHORT_PART = 0.8;
-/** The part up to which it loads a replacement. */
+/** A keyspace loads a replacement only while it uses less than this fraction of that limit. */
 const REPLACING_PART = 0.9;
 
-/** Of a vacant keyspace, only the creation needs memory. Any other command fails anyway. */
+/** On a vacant shard, only `create` needs memory, because any other command fails. */
 export function needsMemory({ machine }: Leader, action: Action, growthBytes: number): boolean {
   return machine.isVacant ? action.case === 'create' : growthBytes > 0;
 }
@@ -49,7 +49,7 @@ export function isShortOfMemory(leader: Leader, memory: MemoryAdmission): boolea
   return memory.fillOf(leader) >= SHORT_PART;
 }
 
-/** Keeps the keyspaces awake that are short of space, and logs those without memory. */
+/** Wakes the keyspaces that are short of space, and logs those that have no memory left. */
 export class SpaceReview implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly #options: SpaceReviewOptions;

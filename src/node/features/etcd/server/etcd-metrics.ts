@@ -1,4 +1,4 @@
-// A keyspace under the names of etcd's metrics, for the monitors and alerts that expect them.
+// Reports a keyspace under etcd's metric names, for the monitors and alerts that expect them.
 
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import { ETCD_VERSION } from '../api/cluster-calls.ts';
@@ -6,7 +6,7 @@ import type { KeyspaceView } from '../client/leader-monitor.ts';
 
 type Sample = readonly [series: string, value: number | boolean, help: string];
 
-/** In the text format of Prometheus. */
+/** Returns the metrics in the Prometheus text format. */
 export function etcdMetricsOf(view: KeyspaceView): string {
   return [...serverSamples(view), ...dataSamples(view)]
     .map(([series, value, help]) => {

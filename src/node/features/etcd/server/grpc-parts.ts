@@ -25,7 +25,7 @@ interface Encoding {
   readonly bytes: number;
 }
 
-/** The number of `TxnResponse.responses`, and the numbers and types within a `ResponseOp`. */
+/** The field number of `TxnResponse.responses`, and the field numbers and types of `ResponseOp`. */
 const RESPONSES = 3;
 const OPERATIONS = {
   responseRange: [1, RangeResponse],
@@ -34,7 +34,7 @@ const OPERATIONS = {
   responseTxn: [4, TxnResponse],
 } as const;
 
-/** A list of unknown size is read once more, to measure it. */
+/** Builds the parts of the frame. A list of unknown size is read an extra time to measure it. */
 export async function frameParts(codec: Codec, message: object, stream: Stream): Promise<Part[]> {
   const { parts, bytes } = await encodeMessage(codec, message, stream);
   if (bytes > RESPONSE_BYTES_MAX) throw etcdError('responseTooLarge');
@@ -44,7 +44,7 @@ export async function frameParts(codec: Codec, message: object, stream: Stream):
 }
 
 async function encodeMessage(codec: Codec, message: object, stream: Stream): Promise<Encoding> {
-  // The codec tells the type.
+  // The codec proves the message's type.
   if (codec === TxnResponse) return await encodeTransaction(message as PagedTxnResponse, stream);
   // No other message has more than one list.
   const [name, list] = Object.entries(message).find(([, one]) => one instanceof PagedList) ?? [];

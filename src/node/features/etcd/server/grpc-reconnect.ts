@@ -1,5 +1,5 @@
-// Makes a client connect again when its certificate is outdated. etcd checks a certificate only in
-// the handshake, so its clients keep their connections. They read the files for each new one.
+// Makes a client reconnect when its certificate is outdated. etcd checks a certificate only in the
+// handshake, so its clients keep their connections. They reload the certificate for each new one.
 
 import type { CertificateState } from '../../../../lib/auth/access-control.ts';
 import type { Call } from '../../../../lib/grpc-server/call.ts';
@@ -15,9 +15,9 @@ const WAIT_MS_MAX = 86_400_000;
 const LEAD_STEPS = 61;
 
 /**
- * Sends GOAWAY before the certificate is outdated, also on an unused connection. gRPC repeats a
+ * Sends GOAWAY before the certificate is outdated, even on an idle connection. gRPC retries a
  * refused call only once, so a write would fail if the connections to two nodes refused it in turn.
- * For the same reason, the client's port gives each of its connections another moment.
+ * For the same reason, the time varies with the client's port, which staggers the connections.
  */
 export function closeBeforeOutdated(
   connection: Connection,
@@ -46,7 +46,7 @@ export function refuseOutdated(call: Call, state: CertificateState): boolean {
   return true;
 }
 
-/** Ends a stream with the status after which the client resumes it. After a denial it would not. */
+/** Ends a stream with `server stopped`, which clients resume from, and not with a final denial. */
 export function endingWhenOutdated(
   call: Call,
   { opened, stateOf }: { readonly opened: OpenedCall; stateOf(): CertificateState },

@@ -29,12 +29,12 @@ const UNSENT_BYTES_MAX = 64 * 1024;
 const EXCESS_BYTES_MAX = 128 * 1024 * 1024;
 
 export class GrpcSink implements ResponseSink<object> {
-  /** What `sendLarge` has written. */
+  /** The bytes that `sendLarge` has written. */
   largeBytes = 0;
   readonly #options: GrpcSinkOptions;
   readonly #queue: SinkQueue;
   #ready: PromiseWithResolvers<void> | undefined;
-  /** The estimate for the next response. */
+  /** The size of the last response, which is the estimate for the next one. */
   #lastBytes = 0;
   /** Reserved for the next response, so that freed memory does not wake all waiting streams. */
   #reservedBytes: number | undefined;
@@ -100,7 +100,6 @@ export class GrpcSink implements ResponseSink<object> {
     }
   }
 
-  /** Idempotent. */
   close(): void {
     this.#isClosed = true;
     this.#queue.remove(this.#waiter);
@@ -144,7 +143,7 @@ type QueuedSink = Pick<Waiter, 'bytes' | 'grant'>;
  */
 export class SinkQueue {
   readonly #account: Account;
-  /** Oldest first. The share has `#waiter` only while this is not empty. */
+  /** Oldest first. `#waiter` is queued in the memory budget only while this set is not empty. */
   readonly #sinks = new Set<QueuedSink>();
   readonly #waiter: Waiter = {
     bytes: () => this.#oldest.bytes(),

@@ -53,7 +53,7 @@ async function sendLarge(
   const sink = new GrpcSink({ ...ports, codec, writer, account, fail: () => abort.abort() });
   const { signal } = abort;
   signal.addEventListener('abort', () => sink.close());
-  // Calls would deadlock if each kept this memory while it waits for that of a page.
+  // Release the read's memory, or calls would deadlock while each waits for memory for a page.
   allocation.reads?.release();
   try {
     await sink.sendLarge(message, { ...opened, signal });

@@ -7,7 +7,7 @@ export interface JsonError {
   readonly body: string;
 }
 
-/** Every other code has 500. */
+/** Any other gRPC code maps to 500. */
 const HTTP_STATUS: Readonly<Record<number, number>> = {
   [CODE.cancelled]: 499,
   [CODE.invalidArgument]: 400,

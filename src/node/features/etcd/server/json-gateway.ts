@@ -43,7 +43,7 @@ const BODY_BYTES_PER_BYTE = 2;
 const BODY_BYTES_MAX = BODY_BYTES_PER_BYTE * DEFAULT_REQUEST_LIMITS.maxRequestBytes;
 /** A request in a body up to this size is within the default limit. */
 const SMALL_BODY_BYTES = (DEFAULT_REQUEST_LIMITS.maxRequestBytes * 4) / 3;
-/** For the routes that need no credentials. */
+/** The body limit of the routes that need no credentials. */
 const PUBLIC_BODY_BYTES_MAX = 64 * 1024;
 /** etcd still serves the prefix of release 3.3. */
 const PREFIXES = ['/v3/', '/v3beta/'];
@@ -135,7 +135,7 @@ async function serve(
   return { ...rawResponse(first, JSON_HEADERS), moreChunks };
 }
 
-/** Like etcd, it accepts an empty body and ignores what follows the first object. */
+/** As in etcd, an empty body is accepted, and anything after the first object is ignored. */
 function onlyRequest(body: Uint8Array): string {
   const [json = '{}'] = splitRequests(body);
   return json;
@@ -156,7 +156,7 @@ function missingRoute([name, path]: readonly [string, string]): Route {
   };
 }
 
-/** The origin check rejects a request with 403. */
+/** Keeps the 403 of the HTTP server's origin check, with that error's own text. */
 function translate(error: MatrixError, status: number | undefined): EtcdError | MatrixError {
   return status === 403 ? new EtcdError(CODE.permissionDenied, error.text) : error;
 }

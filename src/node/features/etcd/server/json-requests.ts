@@ -7,7 +7,7 @@ import { closingQuote } from '../../../server/routes/input/json-limits.ts';
 
 /** A nested transaction takes three levels, and etcd allows 128 of them. */
 export const JSON_DEPTH_MAX = 400;
-/** Names, strings, numbers, commas and opening brackets. A put in a transaction has about ten. */
+/** Tokens are names, strings, numbers, commas and opening brackets. A put has about ten. */
 const TOKENS_MAX = 65_536;
 /** JSON.parse rounds these, so they become strings, which protobuf accepts for any integer. */
 const LONG_INTEGER = /^-?[1-9]\d{15,19}$/;

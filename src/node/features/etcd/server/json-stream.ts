@@ -27,7 +27,7 @@ export interface JsonStreamOptions extends DecodeOptions {
   readonly onEnd: (code?: ErrorCode) => void;
 }
 
-/** The sink is ready while the unsent responses are smaller. */
+/** The sink is ready while the unsent responses total less than this. */
 const UNSENT_BYTES_MAX = 32 * 1024;
 /** A stream ends if the budget has no memory for a response in this time. */
 const MEMORY_WAIT_MS = 30_000;
@@ -64,7 +64,7 @@ export class JsonStream implements ResponseSink<object> {
 
   /** Like `run`, for the result of a unary method. */
   respond({ message, explain }: LargeResponse): Promise<string> {
-    // Calls would deadlock if each kept this memory while it waits for that of a page.
+    // Release the read's memory, or calls would deadlock while each waits for memory for a page.
     this.#options.body.allocation.reads?.release();
     return this.#serve((call) =>
       this.sendLarge(message, call).catch((error: unknown) => Promise.reject(explain(error))),
@@ -127,7 +127,7 @@ export class JsonStream implements ResponseSink<object> {
     this.#isIncomplete = false;
   }
 
-  /** One step at a time. */
+  /** Calls must not overlap, because they share `#isBudgeted`. */
   async withBudget<Result>(step: (budget: ReadBudget) => Promise<Result>): Promise<Result> {
     const budget = new Reservation(this.#options.body.account);
     this.#isBudgeted = true;
@@ -168,7 +168,7 @@ export class JsonStream implements ResponseSink<object> {
     }
   }
 
-  /** Resolves when they have left the socket, or the call has ended. */
+  /** Resolves when the pieces have left the socket, or the call has ended. */
   #writePieces(pieces: Pieces): Promise<void> {
     const { body } = this.#options;
     const { promise, resolve } = Promise.withResolvers<void>();
@@ -187,7 +187,7 @@ export class JsonStream implements ResponseSink<object> {
     return promise;
   }
 
-  /** It also logs an unexpected error. */
+  /** Converts the error, and logs it if it is unexpected. */
   #toFailure(error: unknown): EtcdError | MatrixError {
     if (error instanceof EtcdError) return error;
     const { clock, observer, method } = this.#options;
@@ -201,7 +201,7 @@ export class JsonStream implements ResponseSink<object> {
   }
 }
 
-/** An estimate. */
+/** Estimates the size of the value as JSON. */
 function jsonBytesOf(value: unknown): number {
   if (value instanceof Uint8Array) return Math.ceil(value.length / 3) * 4;
   if (typeof value !== 'object' || value === null) return 0;

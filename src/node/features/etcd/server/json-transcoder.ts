@@ -40,7 +40,7 @@ export interface EncodeOptions {
 /** The generated codecs and the library give fields the same names. */
 type Fields = Readonly<Record<string, unknown>>;
 
-/** A paged list, within the text of its message. */
+/** The place in a message's JSON text where a paged list goes. */
 interface Gap {
   readonly field: DescField;
   readonly list: PagedList;
@@ -50,7 +50,7 @@ type Text = Generator<string | Gap, void>;
 
 const READ_OPTIONS = { ignoreUnknownFields: true, recursionLimit: JSON_DEPTH_MAX };
 const WRITE_OPTIONS = { useProtoFieldName: true };
-/** The text that is encoded without yielding. A single key and its value can exceed it. */
+/** How much text is encoded between yields to the event loop. One key and value can exceed it. */
 const CHUNK_LENGTH = 128 * 1024;
 /** The library's message can quote any amount of the input. */
 const REASON_LENGTH_MAX = 256;
@@ -143,7 +143,7 @@ function partOf({ field, list }: Gap, options: EncodeOptions): ListPart {
 
 /** The library cannot pause, so it gets the items of a list one at a time. */
 function* partsOf(schema: DescMessage, init: unknown): Text {
-  // The method has returned the `Init` of this schema, in which a nested transaction is encoded.
+  // `init` is the `Init` type of this schema, or the bytes of a nested transaction.
   const message = (init instanceof Uint8Array ? TxnResponse.decode(init) : init) as Fields;
   if (!hasLists(schema) && !(message['prevKv'] instanceof PagedList)) {
     yield jsonOf(schema, message);

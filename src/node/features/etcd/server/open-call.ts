@@ -68,7 +68,7 @@ interface Connection {
 }
 
 const AUTHENTICATE = 'etcd Authenticate';
-/** `MemberList` returns it in a URL. */
+/** A valid host and port. The client's value is checked because `MemberList` puts it in a URL. */
 const AUTHORITY = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
 
 export class CallOpener {
@@ -83,7 +83,7 @@ export class CallOpener {
   credentialOf(socket: EtcdSocket, headers: Headers): Credential {
     const { client, tenants, foreign } = this.#connectionOf(socket);
     const authorization = authorizationOf(headers);
-    // Only the selected keyspace can vouch for these.
+    // Only the selected keyspace can verify its own token, or a certificate of its own authority.
     const presented =
       authorization === undefined
         ? foreign?.certificate
@@ -96,7 +96,7 @@ export class CallOpener {
     return this.#connectionOf(socket).client.certificateState(authorizationOf(headers));
   }
 
-  /** Undefined without an accepted certificate. */
+  /** When the client's certificate becomes outdated. Undefined without an accepted certificate. */
   outdatedAtOf(socket: EtcdSocket): number | undefined {
     return this.#connectionOf(socket).client.outdatedAt;
   }
@@ -145,7 +145,7 @@ export class CallOpener {
     return opened;
   }
 
-  /** It does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
+  /** Does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
   open({ socket, headers, credential }: IncomingRequest): OpenedCall {
     const { scheme, address, bound, tenants, checkToken, rejectExposed } =
       this.#connectionOf(socket);
@@ -157,7 +157,7 @@ export class CallOpener {
     return {
       keyspace,
       origin: `${scheme}://${host !== undefined && AUTHORITY.test(host) ? host : address}`,
-      // The client sends its credentials to other nodes too, like its header.
+      // If the credentials select the keyspace, they act as the header: other nodes get them too.
       keyspaceHeader: selectsKeyspace(keyspace, { bound, header, host }) ? header : keyspace,
       isBound: bound !== undefined,
       requiresLeader: hasLeader === 'true',
@@ -200,7 +200,7 @@ function tokenIn(authorization: string | undefined): string | undefined {
   return authorization?.replace(/^bearer +/i, '');
 }
 
-/** Undefined unless it has the token of a keyspace's own user. */
+/** The keyspace that the token names. Undefined unless a keyspace has issued the token. */
 function keyspaceIn(authorization: string): string | undefined {
   const isShort = authorization.length <= TOKEN_LENGTH_MAX;
   return isShort ? keyspaceOfToken(tokenIn(authorization) ?? '') : undefined;

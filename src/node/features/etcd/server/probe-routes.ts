@@ -31,7 +31,7 @@ export interface ProbeOptions extends Pick<HealthOptions, 'metricsText'> {
 const NO_LEADER = 'RAFT NO LEADER';
 const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 
-/** Their `/metrics` replaces that of the node, and includes it. */
+/** The `/metrics` route here replaces the node's own, and includes the node's metrics. */
 export function probeRoutes(options: ProbeOptions): Route[] {
   const probe = { ...PROBE, permission: 'none', allowsAnyOrigin: true } as const;
   const { server, cluster } = ETCD_VERSION;
@@ -63,7 +63,7 @@ export function probeRoutes(options: ProbeOptions): Route[] {
   return routes.map((route) => ({ ...route, credentialOf }));
 }
 
-/** Empty if there is none. The reasons and their order are etcd's. */
+/** Returns why the check fails, or '' if it passes. The reasons and their order are etcd's. */
 async function problemOf(request: RouteRequest, options: ProbeOptions): Promise<string> {
   const { query } = request;
   const needsLeader = query.text('serializable') !== 'true';

@@ -64,7 +64,7 @@ export function requestCodeOf(error: EtcdError | MatrixError): ErrorCode {
 export class StreamMeter {
   readonly #options: StreamMeterOptions;
   readonly #renews: boolean;
-  /** When the counted requests arrived that have no response yet. */
+  /** The arrival times of the counted requests that have no response yet. */
   readonly #waiting: number[] = [];
 
   constructor(options: StreamMeterOptions) {
@@ -72,7 +72,6 @@ export class StreamMeter {
     this.#renews = operationOf(options.method.method.name) === 'renew';
   }
 
-  /** Runs the method. */
   run(requests: AsyncIterable<never>, sink: ResponseSink<object>, call: EtcdCall): Promise<void> {
     const { clock, method } = this.#options;
     let isFirst = true;

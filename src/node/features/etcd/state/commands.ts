@@ -20,7 +20,7 @@ export type Issuer = Readonly<Pick<KeyspaceCommand, 'authTag' | 'user'>>;
 /** The cluster and its users need no permission of the keyspace. */
 export const CLUSTER: Issuer = { authTag: undefined, user: '' };
 
-/** The first byte of a keyspace command. Those of the core and of native shards start with 1. */
+/** The first byte of a keyspace command. Core and native shard commands start with 1. */
 const MARK = Uint8Array.of(2);
 
 /** The failures of a command that the session table rejects. The session does not store them. */

@@ -66,7 +66,7 @@ export class Content {
     await revisions.load(reader, stored, (change) => leases.follow(change));
   }
 
-  /** Writes at `revision`, as the next two methods do. Returns the cost. */
+  /** Returns the cost. Like `deleteRange` and `revoke`, it writes its changes at `revision`. */
   put(request: PutRequest, revision: number, flushed: RecordReader): number {
     const { revisions } = this;
     const key = toMapKey(request.key);
@@ -166,7 +166,7 @@ export class Content {
   }
 }
 
-/** The history before this position is deleted. */
+/** The position before which the history is deleted. */
 export function trimmedOf({ trimmed, trimmedChanges }: Progress): Position {
   return { revision: trimmed, subRevision: trimmedChanges };
 }

@@ -7,7 +7,7 @@ import { isGrowing } from './auth/change-auth.ts';
 import type { Action } from './commands.ts';
 import { decodeTransaction, type Transaction } from './transaction.ts';
 
-/** An upper bound. It is 0 for deletes and compactions, which must work on a full node. */
+/** Returns an upper bound. It is 0 for deletes and compactions, which must work on a full node. */
 export function indexGrowthOf(action: Action): number {
   switch (action.case) {
     case 'grant':

@@ -74,7 +74,7 @@ export class Leases {
     if (lease !== 0n && this.get(lease)?.keys.add(keyId)) this.#keys += 1;
   }
 
-  /** For a key that is erased without a tombstone. */
+  /** Detaches a key that is erased without a tombstone from its lease. */
   release({ lease, keyId }: Change): void {
     if (this.get(lease)?.keys.delete(keyId)) this.#keys -= 1;
   }

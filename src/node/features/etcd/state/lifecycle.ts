@@ -33,7 +33,7 @@ export class Lifecycle {
   readonly records: Records;
   state: KeyspaceState;
   content: Content;
-  /** It exists as long as `state.spare`. */
+  /** Defined exactly while `state.spare` is. */
   spare: Content | undefined;
   auth = AuthState.NONE;
 
@@ -129,7 +129,7 @@ export class Lifecycle {
     yield* this.content.amend(amendment, state);
   }
 
-  /** Returns true if it has switched to a replacement. */
+  /** Returns true if the keyspace has switched to a replacement. */
   open(source: string, now: number): boolean {
     const { state } = this;
     const replacement = this.#replacementFrom(source);
@@ -170,7 +170,7 @@ export class Lifecycle {
 
   // ---- the spare content -----------------------------------------------------------------------
 
-  /** Throws `keyspacePurging` after it has discarded another replacement. */
+  /** Starts or resumes a replacement. Discards any other spare, and throws `keyspacePurging`. */
   replace({ source, revision, settings }: KeyspaceReplace): void {
     const { state } = this;
     if (source === '') throw etcdError('badCommand');

@@ -32,14 +32,14 @@ export interface Plan {
   /** Whether the comparisons held, for the transaction and each nested one that runs. */
   readonly branches: boolean[];
   readonly operations: KeyOperation[];
-  /** The usage that its puts add. */
+  /** The usage that the transaction's puts add. */
   readonly added: Usage;
 }
 
 export interface PlanOptions {
   readonly keyspace: KeyspaceView;
   readonly flushed: RecordReader;
-  /** Without it, deleted keys count against the limit on visits, as older replicas count them. */
+  /** If false, the keys that a delete removes count against the visit limit, as on old replicas. */
   readonly isSliced: boolean;
 }
 
@@ -97,7 +97,7 @@ class Planner {
 
   #checkRange({ revision }: RangeRequest): void {
     checkRevision(revision, this.#state);
-    // In a transaction, etcd also checks a negative revision. Its compacted one starts at -1.
+    // In a transaction, etcd also checks a negative revision. Its compacted revision starts at -1.
     if (revision < (this.#state.compacted > 0 ? 0 : -1)) throw etcdError('compacted');
   }
 

@@ -80,7 +80,7 @@ export class Records {
     return { upTo: { start, end: bound }, later: { start: bound, end } };
   }
 
-  /** Only for a record that is not deleted. Throws CorruptRecordError. */
+  /** The record must not have been deleted. Throws CorruptRecordError. */
   get(key: Uint8Array, flushed: RecordReader): Uint8Array {
     const record = this.#others.find(key) ?? this.#appended.get(key, flushed);
     if (record === undefined) throw new CorruptRecordError(key, 'it is missing');

@@ -53,7 +53,7 @@ export class Revisions {
   keys = 0;
   /** The tombstones of the trimmed revision and the changes that it replaced, kept for watches. */
   #retained: Usage = { sizeBytes: 0, indexBytes: 0 };
-  /** It can be the next revision, whose changes are then retained as they arrive. */
+  /** The last trim's revision. If it is still to come, its changes are retained as they arrive. */
   #trimmedRevision = 0;
   /** The bytes deleted since the state machine's last `takeDeletedBytes`. */
   deletedBytes = 0;
@@ -62,7 +62,7 @@ export class Revisions {
   readonly #log: number[] = [];
   /** How many changes have left the log, so that a paused read keeps its place. */
   #trimmedChanges = 0;
-  /** The sizes of the puts of current keys that exceed the default limit. The quota fits 5,461. */
+  /** The put sizes of live keys above the default request limit. The largest quota fits 5,461. */
   readonly #largePuts: number[] = [];
 
   constructor(records: Records) {
@@ -76,7 +76,7 @@ export class Revisions {
     return { sizeBytes: sizeBytes - kept.sizeBytes, indexBytes: indexBytes - kept.indexBytes };
   }
 
-  /** 0 if the default limit on requests fits a put of each current key. */
+  /** The size of the largest put of a live key, or 0 if all fit the default request limit. */
   get largestPutBytes(): number {
     return this.#largePuts.reduce((largest, bytes) => Math.max(largest, bytes), 0);
   }
@@ -92,7 +92,7 @@ export class Revisions {
     visit: (change: Change) => void,
   ): Promise<void> {
     this.#trimmedRevision = trimmed.revision;
-    // Later records were spilled. The log has their commands, which write them again.
+    // Records above `revision` were spilled. The Raft log has their commands, which rewrite them.
     for await (const page of reader.pages(this.#records.divide(CHANGE, revision).upTo)) {
       for (const record of page) {
         const stored = KeyspaceChange.decode(openRecord(record.key, record.value).payload);
@@ -119,7 +119,7 @@ export class Revisions {
     return this.#records.get(this.#records.changeKey(VALUE, change), flushed);
   }
 
-  /** The log may change meanwhile, unless a trim passes the position. */
+  /** Yields changes in order. The log may change meanwhile, but no trim may pass `position`. */
   *changesFrom(position: Position): Generator<Change> {
     let next = this.#trimmedChanges + this.#countBefore(position);
     for (; next - this.#trimmedChanges < this.#log.length; next += 1)

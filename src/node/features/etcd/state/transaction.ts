@@ -73,7 +73,7 @@ export function parseTransaction(
   return parse(request, { limit: maxTxnOps, depth: 0 });
 }
 
-/** For a transaction in the log. Malformed bytes are an EtcdError, and so a replicated result. */
+/** Decodes a transaction of the log. Malformed bytes throw EtcdError, a replicated result. */
 export function decodeTransaction(bytes: Uint8Array, limits?: RequestLimits): Transaction {
   try {
     return parseTransaction(TxnRequest.decode(bytes), limits);
@@ -134,7 +134,7 @@ function keysPutBy(branch: readonly Operation[], keys: string[] = []): string[] 
   return keys;
 }
 
-/** Has the gaps of etcd's check: one nested transaction may put a key that a later one deletes. */
+/** Misses what etcd's check misses: a nested transaction may put a key that a later one deletes. */
 function writesOf(branch: readonly Operation[], keys: readonly string[]): Writes {
   let [puts, deletes] = [0n, 0n];
   const bitOf = (key: string): bigint =>

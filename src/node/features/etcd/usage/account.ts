@@ -45,7 +45,7 @@ export class Account {
     this.silentPeriods += 1;
   }
 
-  /** `windowMs` has passed since the previous period began. */
+  /** `windowMs` is the time since the previous period began. */
   report(windowMs: number): KeyspaceReport {
     return {
       name: this.#labels.keyspace,

@@ -26,7 +26,7 @@ export interface UsageMeterOptions extends ShardAccessOptions {
 
 /** A report covers the previous period and the current one. */
 const PERIOD_MS = 5000;
-/** A node without a replica is not told of a deletion, so it forgets what it does not hear of. */
+/** An account closes after this many silent periods: a node without a replica sees no deletion. */
 const SILENT_PERIODS_MAX = 12;
 
 export class UsageMeter implements ShardService<KeyspaceMachine> {
@@ -60,12 +60,12 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
     this.#accounts.get(keyspace)?.requests.add(1);
   }
 
-  /** For work outside the state machine, whose time the replica measures itself. */
+  /** Adds time spent outside the state machine. The replica measures the apply time itself. */
   addThreadTime(keyspace: string, ms: number): void {
     this.#accounts.get(keyspace)?.threadSeconds.add(ms / 1000);
   }
 
-  /** The leader has confirmed each watch, but its client may have stalled since. */
+  /** May reopen the account: the leader has confirmed the watch, but maybe long ago. */
   addWatches(keyspace: string, count: 1 | -1): void {
     this.#open(keyspace).watches += count;
   }
@@ -114,7 +114,7 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
     }
   }
 
-  /** Returns the name of its keyspace. */
+  /** Updates the account from the replica, and returns the keyspace's name. */
   #visit(replica: Replica<KeyspaceMachine>): string {
     const { machine, applyMs } = replica;
     let counted = this.#counted.get(replica);

@@ -21,7 +21,7 @@ export interface FeedOptions {
   readonly router: KeyspaceRouter;
   readonly leaders: LeaderMonitor;
   readonly keyspace: string;
-  /** The feed starts after its revision. */
+  /** The feed starts after this header's revision. */
   readonly header: ResponseHeader;
   readonly authTag: number;
   /** The limit on the size of the events that the feed keeps. */
@@ -42,7 +42,7 @@ const EVENT_OVERHEAD_BYTES = 512;
 
 /** Invariant: `#events` has all events from `firstRevision` up to the revision of `header`. */
 export class Feed {
-  /** Its revision never decreases. */
+  /** The header at the feed's newest revision, which never decreases. */
   header: ResponseHeader;
   firstRevision: number;
   /** Identifies the users and roles at the revision of `header`, or later ones. */
@@ -76,7 +76,7 @@ export class Feed {
     this.#notify();
   }
 
-  /** The feed must not change meanwhile. */
+  /** The caller must finish iterating before the feed changes. */
   *eventsFrom(revision: number): Generator<FeedEvent> {
     const first = search(this.#events.length, (at) => this.#eventAt(at).revision < revision);
     for (let at = first; at < this.#events.length; at += 1) yield this.#eventAt(at);
@@ -152,7 +152,7 @@ export class Feed {
     this.header = { ...header, revision: Math.max(this.header.revision, next.revision - 1) };
   }
 
-  /** A view would retain the frame or the buffer pool that it came from. */
+  /** Copies the key and value, because a view would retain its whole frame or buffer pool. */
   #own(kv: KeyValue): KeyValue {
     return { ...kv, key: this.#arena.copy(kv.key), value: this.#arena.copy(kv.value) };
   }

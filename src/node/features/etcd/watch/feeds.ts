@@ -48,7 +48,7 @@ const FEED_BYTES_MAX = 4 * MIB;
 const WATCHES_BYTES_MAX = 64 * MIB;
 /** The memory of a watch, in addition to its keys. */
 const WATCH_BYTES = 512;
-/** One keyspace gets half. */
+/** The concurrent history reads for lagging watches. One keyspace gets at most half. */
 const BACKLOG_READS_CAPACITY = 16;
 
 export class Feeds {

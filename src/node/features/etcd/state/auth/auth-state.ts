@@ -13,7 +13,7 @@ import { Permissions } from './permissions.ts';
 /** The name of etcd's administrator, and of the role that allows everything. */
 export const ROOT = 'root';
 
-/** Many users can share a large role, and each has its own merged ranges. */
+/** Bounds the cache, because many users can share a large role and each gets its own ranges. */
 const CACHED_RANGES_MAX = 20_000;
 
 export class AuthState {
@@ -32,7 +32,7 @@ export class AuthState {
   #fingerprints: string[] | undefined;
 
   constructor(bytes: Uint8Array) {
-    // A view would keep the frame or the batch that it came from.
+    // Copy the bytes, because a view would keep their whole frame or batch in memory.
     this.bytes = Uint8Array.from(bytes);
     this.record = KeyspaceAuth.decode(this.bytes);
     this.tag = bytes.length && createHash('sha256').update(bytes).digest().readUIntBE(0, 6) + 1;
@@ -49,13 +49,13 @@ export class AuthState {
     return this.users.size + this.roles.size > 0;
   }
 
-  /** What backups and copies carry. It is empty without users and roles. */
+  /** The encoded users and roles for backups and copies. Empty if there are none. */
   get exported(): Uint8Array {
     const { enabled, revision, users, roles } = this.record;
     return this.hasUsersOrRoles ? KeyspaceAuth.encode({ enabled, revision, users, roles }) : EMPTY;
   }
 
-  /** Of the client authorities. */
+  /** The fingerprints of the client CA certificates. */
   get fingerprints(): string[] {
     this.#fingerprints ??= authoritiesIn(this.record.clientAuthorities).map((a) => a.fingerprint);
     return this.#fingerprints;
@@ -65,7 +65,7 @@ export class AuthState {
     return this.users.get(user)?.roles.includes(role) === true;
   }
 
-  /** For a user without the role `root`. An unknown one has no permissions. */
+  /** The merged permissions of a user without the role `root`. An unknown user has none. */
   permissionsOf(user: string): Permissions {
     const known = this.#permissions.get(user);
     if (known !== undefined) return known;

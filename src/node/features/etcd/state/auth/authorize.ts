@@ -24,17 +24,17 @@ export class Authorizer {
     this.#permissions = keyspace.auth.permissionsOf(user);
   }
 
-  /** For any command but a transaction. One that is not listed needs the role `root`. */
+  /** Checks any command but a transaction. All but grant, renew and revoke need the role `root`. */
   *command({ case: type, value }: Action): Steps<void> {
     if (type === 'renew' || type === 'revoke') yield* this.#lease(value);
     else if (type !== 'grant') throw notRoot(this.#keyspace.auth, this.#user);
   }
 
-  /** It checks all branches, so that the result reveals nothing about the comparisons. */
+  /** Checks all branches, so that the result reveals nothing about the comparisons. */
   *transaction(transaction: Transaction): Steps<void> {
     const leaseIds = new Set<bigint>();
     yield* this.#branches(transaction, leaseIds);
-    // Otherwise the user could keep others from renewing or revoking their leases.
+    // Attaching a key to the lease of others could keep them from renewing or revoking it.
     for (const id of leaseIds) yield* this.#lease(id);
   }
 
@@ -46,7 +46,7 @@ export class Authorizer {
     for (const key of keys) yield this.#key('read', toMapKey(key));
   }
 
-  /** The ids of leases let a user revoke them, or learn their keys. */
+  /** Requires read access to all leased keys, as a lease id lets a user revoke or inspect it. */
   *allLeases(): Steps<void> {
     for (const lease of this.#keyspace.leases.all()) yield* this.#keysOf(lease, 'read');
   }
@@ -80,7 +80,7 @@ export class Authorizer {
     return this.#range(access, { start: key, end: `${key}\0` });
   }
 
-  /** Returns the cost. */
+  /** Checks the permission, and returns the cost of the check. */
   #range(access: Access, range: IndexRange): number {
     this.#permissions.require(access, range);
     return ITEM_COST + range.start.length;

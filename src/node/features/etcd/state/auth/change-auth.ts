@@ -26,7 +26,7 @@ const GROWING: readonly Change['case'][] = [
   'grantPermission',
 ];
 
-/** The limits apply only to these, so that a full keyspace can still revoke access. */
+/** The size limits apply only to growing changes, so a full keyspace can still revoke access. */
 export function isGrowing({ change }: KeyspaceAuthChange): boolean {
   return GROWING.includes(change.case);
 }
@@ -50,7 +50,7 @@ export function importAuth(auth: AuthState, imported: KeyspaceAuth): AuthState {
   return new AuthState(KeyspaceAuth.encode({ ...imported, clientAuthorities }));
 }
 
-/** In etcd's order, which is that of the bytes. */
+/** Sorts the names by their UTF-8 bytes, as etcd does. */
 export function sortedNames(names: Iterable<string>): string[] {
   return [...names]
     .map((name) => ({ name, bytes: utf8(name) }))
@@ -154,7 +154,7 @@ function updateOfRole(auth: AuthState, { case: type, value }: Change): Update {
   }
 }
 
-/** It adds `root` if necessary, because an etcd on a snapshot of the keyspace needs that user. */
+/** Enabling adds `root` if it is missing, because an etcd restored from a snapshot needs it. */
 function configure(auth: AuthState, settings: KeyspaceAuthSettings): Update {
   const { record } = auth;
   const { enabled = record.enabled, clientAuthorities = record.clientAuthorities } = settings;

@@ -33,7 +33,7 @@ export class Change implements NewChange {
     this.id = id;
   }
 
-  /** Makes it the newest change of its key, which is new unless there is a previous change. */
+  /** Adds a row as the newest change of its key. Without `previous`, it adds the key too. */
   static add(tables: Tables, fields: NewChange, previous: Change | undefined): Change {
     const { changes, keys } = tables;
     const id = changes.add();
@@ -79,7 +79,7 @@ export class Change implements NewChange {
     return this.#tables.changes.uint32(this.id, KEY);
   }
 
-  /** Builds a string. */
+  /** Allocates a string on every access. */
   get key(): string {
     return this.#tables.keys.textOf(this.keyId);
   }
