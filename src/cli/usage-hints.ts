@@ -1,10 +1,10 @@
-// Improves Commander's usage errors. It suggests by spelling alone, such as `help` for `del`.
+// Adds hints to usage errors, because Commander suggests by spelling alone: `help` for `del`.
 
 import type { Command } from 'commander';
 
 const NATIVE = "Without --keyspace NAME it uses the native keys, which etcd's clients do not see";
 
-/** By the commands of etcdctl, redis-cli and kubectl. An alias would hide that the keys differ. */
+/** Keyed by commands of etcdctl, redis-cli and kubectl. Aliases would hide that the keys differ. */
 export const COMMAND_HINTS: Readonly<Record<string, string>> = {
   put: `Use mkv set KEY VALUE. ${NATIVE}`,
   'del rm remove unlink': `Use mkv delete KEY. ${NATIVE}`,

@@ -6,7 +6,7 @@ import type { Place } from '../lib/kernel/place.ts';
 import { Item } from './item.ts';
 
 export interface ItemScan {
-  /** Its limit applies to all pages together and may be infinite. */
+  /** The scan's limit applies to all pages together and may be infinite. */
   readonly scan: ScanRequest;
   readonly pageItems: number;
   readonly fetch: (page: ScanRequest) => Promise<ScanResult>;

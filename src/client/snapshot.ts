@@ -126,7 +126,7 @@ export class OpenReadSnapshot implements Snapshot {
     }
   }
 
-  /** It outlasts failures, because the parts on other nodes remain readable. */
+  /** Keeps renewing after a failure, because the parts on other nodes remain readable. */
   async #keepAlive(): Promise<void> {
     const { clock } = this.#ports;
     const task = this.#task;

@@ -96,7 +96,7 @@ function markedShard(reader: StateReader, id: ShardId): ShardMeta | undefined {
   }
 }
 
-/** It reads no values, because a keyspace may have gigabytes of them. */
+/** Reads only the keys, because a keyspace may have gigabytes of values. */
 async function deleteRanges({ engine, batch }: Draft, ranges: readonly KeyRange[]): Promise<void> {
   for (const range of ranges) {
     const written = batch.operations().filter(({ key }) => rangeContains(range, key));

@@ -128,7 +128,7 @@ export interface ClusterStatus {
   readonly cluster: Cluster;
   readonly stores: readonly ListedStore[];
   readonly problems: readonly string[];
-  /** They do not make the cluster unhealthy, because a tenant can fill its own keyspace. */
+  /** Full keyspaces do not make the cluster unhealthy, because a tenant can fill its own. */
   readonly fullKeyspaces?: readonly FullKeyspace[] | undefined;
   /** From the node that responded. It does not make the cluster unhealthy. */
   readonly tlsWarning?: string | undefined;

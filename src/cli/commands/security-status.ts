@@ -6,7 +6,7 @@ export interface SecurityStatus {
   /** The setting of all nodes that responded, or `mixed`. */
   readonly tls: string;
   readonly authentication: string;
-  /** They do not make the cluster unhealthy. */
+  /** Warnings do not make the cluster unhealthy. */
   readonly warnings: readonly string[];
   /** Each starts with the names of the nodes that report it. */
   readonly tlsWarnings: readonly string[];

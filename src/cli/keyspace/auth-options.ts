@@ -36,7 +36,7 @@ export async function authSettingsOf({ etcdAuth, clientCa }: AuthOptions): Promi
   };
 }
 
-/** Encodes the certificates anew, because the file may hold a private key too. */
+/** Returns only the CA certificates, because the file may hold a private key too. */
 async function readAuthorities(path: string): Promise<string> {
   const pem = await readPem(path).catch((error: unknown) => {
     throw usageError(`Cannot read --client-ca ${path}: ${reasonOf(error)}`);

@@ -6,7 +6,7 @@ import { KEYSPACE_HEADER } from '../../node/features/etcd/select-keyspace.ts';
 import type { Endpoints } from '../command-context.ts';
 import { shellWord } from '../output/shell-word.ts';
 
-/** It only reads. It never has a secret, but placeholders in upper case. */
+/** Returns a read-only etcdctl command, with upper-case placeholders instead of secrets. */
 export function etcdctlCommand(status: KeyspaceStatus, target: Endpoints): string {
   const { endpoints, tlsDirectory, keyPair } = target;
   const file = (flag: string, name: string): readonly string[] =>

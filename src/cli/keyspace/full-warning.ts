@@ -8,7 +8,7 @@ export function warnIfFull(status: KeyspaceStatus, terminal: Terminal): void {
   for (const one of selectFull([status])) terminal.note(`Warning: ${describeFull(one)}`);
 }
 
-/** For a command that has succeeded, and must not fail because the status is unknown. */
+/** Ignores a failure to read the status, because the import has already succeeded. */
 export function warnAfterImport(
   status: Promise<KeyspaceStatus>,
   terminal: Terminal,

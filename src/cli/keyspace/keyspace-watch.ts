@@ -26,11 +26,11 @@ export interface WatchQuery {
   readonly signal: AbortSignal;
 }
 
-/** Progress reveals a node that hangs, and keeps an idle watch ahead of the compactions. */
+/** Progress requests detect a hung node, and keep an idle watch ahead of the compactions. */
 const PROGRESS_MS = 5000;
 const RETRY_MS = 200;
 
-/** Once it has started, it continues through any node until the signal aborts it. */
+/** Once started, the watch reconnects to any node after transient errors, until it is aborted. */
 export async function* watchKeyspace(
   connection: KeyspaceConnection,
   { keys, initial, token, signal }: WatchQuery,

@@ -29,7 +29,7 @@ export async function putKey(connection: KeyspaceConnection, put: KeyPut): Promi
   const { ttlSeconds: TTL } = put;
   if (TTL === undefined) return await putOnce(connection, put);
   const { ID } = await connection.call(Lease.methods.leaseGrant, { TTL }, Lease);
-  // The lease also ends by itself.
+  // A failed revoke is harmless, because the lease expires anyway.
   const revoke = (): Promise<unknown> =>
     connection.call(Lease.methods.leaseRevoke, { ID }, Lease).catch(() => {});
   const result = await putOnce(connection, { ...put, lease: ID }).catch(async (error: unknown) => {

@@ -30,7 +30,7 @@ export interface LocalNode {
   readonly httpPort: number;
   readonly peerPort: number;
   readonly isProphet: boolean;
-  /** It has the role prophet without being a founder: `mkv prophet add` makes it a member. */
+  /** The node has the role prophet, but is no founder: `mkv prophet add` makes it a member. */
   readonly isJoining?: boolean;
 }
 

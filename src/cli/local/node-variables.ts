@@ -16,7 +16,7 @@ const DEFAULTS: Environment = {
   MATRIXKV_BALLAST: '0',
 };
 
-/** The options that `mkv local` controls, by the advice for a user who sets their variables. */
+/** The options that `mkv local` sets itself, keyed by the advice for a user who sets them too. */
 const CONTROLLED: Readonly<Record<string, readonly OptionName[]>> = {
   'use --dir': ['data-dir'],
   'use --port': ['listen', 'advertise', 'http', 'http-advertise'],

@@ -16,7 +16,7 @@ import { type LiveView, useLiveLoad } from './live-keys.tsx';
 interface ListProps {
   /** Absent for the native keys. */
   readonly keyspace?: string;
-  /** It must keep its identity. */
+  /** Pass the same function on every render, because a new one reloads the list. */
   readonly list: (from: PageStart) => Promise<KeyPage>;
   readonly prefix: string;
   /** Empty if no key is selected. */

@@ -27,7 +27,7 @@ interface Span {
 const SAMPLE_MS = 5_000;
 export const SAMPLES_MAX = 60;
 const ROWS_MAX = 32;
-/** They sort after every byte. */
+/** These two markers sort after every key, whose characters are bytes. */
 const NATIVE_END = '\u0100';
 const KEYSPACES = '\u0101';
 

@@ -120,14 +120,14 @@ export class Credential {
     return caller.type === 'caller' && caller.grants.satisfies(requirement);
   }
 
-  /** It has no side effects. */
+  /** Whether the caller may read the key. Unlike `authorize`, it has no side effects. */
   mayRead(key: Uint8Array): boolean {
     if (this.#claim.type === 'unchecked') return true;
     const caller = this.#current(this.#claim);
     return caller.type === 'caller' && caller.grants.coversKey('read', key);
   }
 
-  /** It has no side effects. */
+  /** Whether the caller may use the keyspace. Unlike `authorize`, it has no side effects. */
   mayUseKeyspace(name: string): boolean {
     if (this.#claim.type === 'unchecked') return true;
     const caller = this.#current(this.#claim);

@@ -6,7 +6,7 @@ const ITEMS_PER_STEP = 1024;
 /** The comparisons that the built-in sort needs for each of that many items. */
 const COMPARISONS = Math.log2(ITEMS_PER_STEP);
 
-/** It may reorder `items`. */
+/** The sort may modify `items`. */
 export function* sortInSteps(
   items: number[],
   compare: (a: number, b: number) => number,

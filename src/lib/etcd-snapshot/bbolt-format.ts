@@ -18,7 +18,7 @@ export interface Entry {
 export interface Meta {
   readonly pageBytes: number;
   readonly root: number;
-  /** No later page is in use. */
+  /** The high-water mark: all pages in use have lower ids. */
   readonly pages: number;
   readonly transaction: number;
 }
@@ -37,7 +37,7 @@ const AT = { magic: 16, version: 20, pageBytes: 24, root: 32, freelist: 48, page
 const [TRANSACTION_AT, CHECKSUM_AT] = [64, 72];
 export const META_BYTES = 80;
 
-/** It names no freelist, as is etcd's default, so every page that no tree reaches is free. */
+/** Writes no freelist, like etcd by default, so bbolt treats every unreachable page as free. */
 export function writeMeta(page: Buffer, meta: Meta): void {
   page.writeUInt32LE(MAGIC, AT.magic);
   page.writeUInt32LE(VERSION, AT.version);
@@ -67,7 +67,7 @@ export function readMeta(page: Buffer): Meta {
   };
 }
 
-/** The offset in a page. With the number of elements, it is where their data begins. */
+/** The offset of an element in its page. `elementAt(count)` is where the keys and values begin. */
 export function elementAt(index: number): number {
   return PAGE_HEADER_BYTES + index * ELEMENT_BYTES;
 }
@@ -76,7 +76,7 @@ export function writeNumber(bytes: Buffer, value: number, at: number): void {
   bytes.writeBigUInt64LE(BigInt(value), at);
 }
 
-/** It rounds a number above 2^53, which no valid file has. */
+/** Rounds a number above 2^53, which no valid file contains. */
 export function readNumber(bytes: Buffer, at: number): number {
   return Number(bytes.readBigUInt64LE(at));
 }

@@ -31,13 +31,13 @@ interface Element extends Entry {
 interface Walk {
   pages: number;
   lastKey?: Uint8Array;
-  /** The memory of the current page at each depth. V8 would free new buffers far too late. */
+  /** One reused page buffer for each depth, because V8 would free new buffers far too late. */
   readonly buffers: Buffer[];
 }
 
 /** bbolt uses the page size of the operating system. */
 const PAGE_SIZES = [4096, 8192, 16_384, 32_768, 65_536];
-/** A leaf with large values has at most four of them. */
+/** Limits the size of one node. bbolt puts at most four large values into a leaf. */
 const NODE_BYTES_MAX = 256 * 1024 * 1024;
 const DEPTH_MAX = 32;
 
@@ -66,7 +66,7 @@ export class BboltReader {
     return this.#buckets.has(bucket);
   }
 
-  /** From the last key to the first, each valid until the next. A missing bucket has none. */
+  /** Yields in descending key order, each entry valid until the next. A missing bucket is empty. */
   *entries(bucket: string): Generator<Entry> {
     const header = this.#buckets.get(bucket);
     if (header === undefined) return;

@@ -41,7 +41,7 @@ const PAGE_BYTES = 4096;
 /** A page has at most 65,535 elements, so a bucket can have 16 GiB. */
 const LEAF_BYTES = 256 * 1024;
 
-/** Its generators yield the next bytes of the file. The keys of a bucket must ascend. */
+/** Each method yields the next bytes of the file. The keys of a bucket must ascend. */
 export class BboltWriter {
   readonly sizeBytes: number;
   readonly #root: number;
@@ -69,7 +69,7 @@ export class BboltWriter {
     }
   }
 
-  /** Adds to the bucket that ends next. */
+  /** Adds an entry to the current bucket, which the next `endBucket` names. */
   *add(entry: Entry): Generator<Uint8Array> {
     this.#entries.push(entry);
     this.#entryBytes += ELEMENT_BYTES + entry.key.length + entry.value.length;

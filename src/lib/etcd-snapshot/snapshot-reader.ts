@@ -14,7 +14,7 @@ import { BboltReader, type FileBytes, truncated } from './bbolt-reader.ts';
 import { BUCKET, COMPACTIONS, decodeRecord, HASH_BYTES, readRevisionKey } from './etcd-schema.ts';
 import { KeySet } from './key-set.ts';
 
-/** Every page size is a multiple of it. */
+/** Every bbolt page size is a multiple of this, so a remainder must be the trailing hash. */
 const BLOCK_BYTES = 4096;
 const HASHED_BYTES_MAX = 1024 * 1024;
 const GZIP_MAGIC = Uint8Array.of(0x1f, 0x8b);
@@ -46,7 +46,7 @@ export class EtcdSnapshotReader {
     });
   }
 
-  /** As `KeyspaceService.users` returns them. */
+  /** Returns the users and roles in the encoding of `KeyspaceService.users`. */
   users(): Uint8Array {
     return readAuthBuckets(this.#database);
   }
@@ -64,7 +64,7 @@ export class EtcdSnapshotReader {
       const { revision, isTombstone } = readRevisionKey(entry.key);
       const kv = decodeRecord(KeyValue, entry.value);
       const { key, createRevision, modRevision, version } = kv;
-      // Such a record only raises the revision, as etcdutl's `--bump-revision` does.
+      // An empty record only raises the revision, as etcdutl's `--bump-revision` does.
       if (entry.value.length === 0) continue;
       const isPut = modRevision === revision && Math.min(createRevision, version) > 0;
       if (key.length === 0 || !(isTombstone || isPut))

@@ -31,10 +31,10 @@ export interface EtcdSnapshotBounds {
 
 /** An id as the key, and an id and a TTL as varints with their tags. */
 const LEASE_BYTES_MAX = 8 + 11 + 9;
-/** Covers the compactions and the final tombstone. */
+/** Room for the two compaction records and the final tombstone. */
 const OTHER = { entries: 3, bytes: 128 };
 
-/** Its generators yield the next bytes of the snapshot. */
+/** Each method yields the next bytes of the snapshot. */
 export class EtcdSnapshotWriter {
   /** Excludes the hash at the end, as etcd does. */
   remainingBytes: number;
@@ -44,7 +44,7 @@ export class EtcdSnapshotWriter {
   readonly #hash = createHash('sha256');
   #last = { revision: 0, subRevision: 0 };
 
-  /** Takes the result of `KeyspaceService.users`. */
+  /** `users` is the result of `KeyspaceService.users`. */
   constructor(
     { revision, keys, encodedBytes, leases }: EtcdSnapshotBounds,
     users: Uint8Array = EMPTY,
@@ -69,7 +69,7 @@ export class EtcdSnapshotWriter {
     return this.#hashed(this.#file.start());
   }
 
-  /** Their `modRevision` must not decrease. */
+  /** The keys must be sorted by `modRevision`, also across calls. */
   *add(keys: readonly KeyspaceKey[]): Generator<Uint8Array> {
     for (const one of keys) {
       const key = this.#nextKey({ revision: one.modRevision, isTombstone: false });
@@ -90,7 +90,7 @@ export class EtcdSnapshotWriter {
     // client can read or watch the empty key that this one deletes.
     yield* file.add({ key: this.#nextKey({ revision, isTombstone: true }), value: EMPTY });
     yield* file.endBucket(BUCKET.keys);
-    // In the order of their bytes, in which negative ids come last.
+    // bbolt needs the ids in byte order, in which negative ids come last.
     for (const unsigned of BigUint64Array.from(ttls.keys()).sort()) {
       const id = BigInt.asIntN(64, unsigned);
       const key = writeLeaseId(new ByteWriter(8), id).finish();
@@ -107,7 +107,7 @@ export class EtcdSnapshotWriter {
     yield* file.finish();
   }
 
-  /** Only a watch of a compacted revision could tell the order within it, so any will do. */
+  /** Any order of sub-revisions will do, because only a watch of a compacted revision sees it. */
   #nextKey(key: RevisionKey): Uint8Array {
     const { revision } = key;
     const last = this.#last;

@@ -22,7 +22,7 @@ export interface AnonymousLimiter {
 
 export interface CallPorts {
   readonly clock: Clock;
-  /** For deadlines, which are set by the thousand. They must not fire early. */
+  /** Cheap timers for deadlines, which are set by the thousand. They must not fire early. */
   readonly timers: Pick<Clock, 'after'>;
   readonly anonymous: AnonymousLimiter | undefined;
 }
@@ -116,7 +116,7 @@ export class Call implements StreamListener {
     this.#ports.anonymous?.remove(this.connection.socket);
   }
 
-  /** Call it when `requests` lacks the next message. */
+  /** Lets the client send more. Call it when `requests` lacks the next message. */
   receiveMore(): void {
     this.#stream.receiveMore();
     this.#charge();
@@ -128,7 +128,7 @@ export class Call implements StreamListener {
     this.#stream.respond(this.#headersWith(metadata));
   }
 
-  /** Queues any piece of prefixed messages, and returns its size, or 0 if the call has ended. */
+  /** Queues bytes of length-prefixed messages. Returns their size, or 0 if the call has ended. */
   write(parts: readonly Uint8Array[]): number {
     if (!this.isOpen) return 0;
     if (!this.#hasResponded) this.respond();
@@ -156,14 +156,14 @@ export class Call implements StreamListener {
     this.#stream.reset(code);
   }
 
-  /** For a client that may never read up to the status. It replaces the deadline. */
+  /** Resets the call later, in case the client never reads the status. Replaces the deadline. */
   resetAfter(delayMs: number, code: ErrorCode): void {
     this.#timer?.cancel();
     if (!this.#stream.isClosed)
       this.#timer = this.#ports.timers.after(delayMs, () => this.reset(code));
   }
 
-  /** For the server. It reads the request first, as some clients drop a response before a reset. */
+  /** Responds with 415 after the whole request, as some clients drop a response before a reset. */
   rejectAsHttp(): void {
     this.onReadable = () => {
       this.requests.clear();
@@ -176,7 +176,7 @@ export class Call implements StreamListener {
     };
   }
 
-  /** For the server. The time counts from the arrival of the headers. */
+  /** Only the server calls this. The timeout counts from the arrival of the headers. */
   setTimeout(timeoutMs: number): void {
     this.#deadline = this.#stream.openedAt + timeoutMs;
     this.#timer = this.#ports.timers.after(timeoutMs, () => {

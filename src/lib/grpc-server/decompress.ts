@@ -33,7 +33,7 @@ export async function decompress(
   return Buffer.concat(pieces, totalBytes);
 }
 
-/** For a limit of a few kilobytes, which takes less time than a trip to the thread pool. */
+/** Decompresses synchronously, which for a few kilobytes is faster than using the thread pool. */
 export function decompressSmall(
   message: Uint8Array,
   { encoding, bytesMax }: { readonly encoding: string; readonly bytesMax: number },

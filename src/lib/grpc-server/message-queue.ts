@@ -19,7 +19,7 @@ export class MessageQueue {
     return this.#bytes.length;
   }
 
-  /** The memory that it holds, which is at most twice what it has held unread. */
+  /** The size of the buffer, which is at most twice the peak of `unreadBytes`. */
   get heldBytes(): number {
     return this.#bytes.capacity;
   }
@@ -47,7 +47,7 @@ export class MessageQueue {
     return this.#bytes.take(length);
   }
 
-  /** For a reader that finds the messages itself. */
+  /** Returns raw bytes, prefixes included, for a reader that splits the messages itself. */
   readBytes(bytesMax: number): Buffer {
     return this.#bytes.take(Math.min(bytesMax, this.unreadBytes));
   }

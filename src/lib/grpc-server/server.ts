@@ -1,4 +1,4 @@
-// A gRPC server for connections that were accepted elsewhere, and whose TLS has ended there
+// A gRPC server for sockets that the caller has accepted, and on which it has terminated TLS
 // (ADR 0068). It routes each call to the handler of its method, and knows no message type.
 
 import { once } from 'node:events';
@@ -35,7 +35,6 @@ const TIMEOUT_MS_MAX = 2_000_000_000;
 export class GrpcServer {
   readonly #options: ServerOptions;
   readonly #ports: CallPorts;
-  /** By path. */
   readonly #handlers = new Map<string, Handler>();
   readonly #connections = new Set<Connection>();
   readonly #listeners: ((connection: Connection) => void)[] = [];

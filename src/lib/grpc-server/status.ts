@@ -72,7 +72,6 @@ function fieldsOf(metadata: Metadata): Field[] {
   ]);
 }
 
-/** For a method that takes exactly one request. */
 export function noRequest(): StatusError {
   return new StatusError(STATUS.unimplemented, 'Received no request message');
 }

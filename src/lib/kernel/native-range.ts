@@ -7,7 +7,7 @@ import { compareBytes, concatBytes, EMPTY, equalBytes, type KeyRange } from './b
 /** Longer than any native key or bound, so the length identifies a reserved key. It is stored. */
 export const NATIVE_END: Uint8Array = new Uint8Array(4099).fill(0xff);
 
-/** It sorts after the keys of all keyspaces, so the shard without an end always holds it. */
+/** This key sorts after those of all keyspaces, so the shard without an end always holds it. */
 export const KEY_OF_LAST_SHARD: Uint8Array = concatBytes(NATIVE_END, Uint8Array.of(0xff));
 
 export function isReserved(key: Uint8Array): boolean {

@@ -5,7 +5,7 @@
 // Calls start in order while they have time to spare. Once the oldest is late and the backlog would
 // make the newest late too, the queue rejects the oldest, or starts the newest first.
 //
-// Invariant: while calls wait, others run, whose end starts the next.
+// Invariant: while a call waits, at least one call runs, and its end starts the next.
 
 import type { Clock, Timer } from '../kernel/clock.ts';
 import { cancelled, MatrixError } from '../kernel/errors.ts';
@@ -16,14 +16,14 @@ export interface DeadlineQueueOptions {
   readonly timers?: Pick<Clock, 'after'>;
   /** What a call waits for, such as `earlier calls of keyspace a`. Errors name it. */
   readonly awaited: string;
-  /** Must be true if nothing runs. */
+  /** Whether another call may start. It must return true if no call runs. */
   hasCapacity(queue: DeadlineQueue): boolean;
   /** Reports each change of the running weight, for a capacity that several queues share. */
   onWeight?(change: number): void;
   onIdle?(): void;
   /**
-   * The running calls are served one after the other, and their weights are their costs. The queue
-   * can then predict when a call would finish, and starts none that would be too late.
+   * Set if the running calls are served one after the other, and their weights are their costs. The
+   * queue can then predict when a call would finish, and starts none that would be too late.
    */
   readonly serial?: {
     /** From this weight on, even an idle queue rejects a call that would be too late. */
@@ -36,7 +36,7 @@ export interface DeadlineQueueOptions {
 export interface QueuedCall {
   readonly deadline: number;
   readonly signal?: Pick<AbortSignal, 'aborted'> | undefined;
-  /** Earlier work of its request would be lost without it, so it precedes all new calls. */
+  /** The call continues a request whose earlier work would be lost, so it precedes new calls. */
   readonly isContinued?: boolean | undefined;
   /** The number of calls like this one that must follow it before the deadline. */
   readonly continuations?: number | undefined;
@@ -45,7 +45,7 @@ export interface QueuedCall {
 interface Waiter {
   readonly call: QueuedCall;
   readonly weight: number;
-  /** The part of its time that it keeps for its own work and for its response. */
+  /** The time before the deadline that the call needs for its own work and its response. */
   readonly reserveMs: number;
   readonly timer: Timer;
   readonly resolve: () => void;
@@ -55,11 +55,11 @@ interface Waiter {
 }
 
 const RESERVED_PART = 1 / 4;
-/** A call takes longer than predicted, because later ones join its batch and delay its response. */
+/** A safety factor for predictions, because later calls join a batch and delay its response. */
 const MARGIN = 3;
 /** The speed is averaged over this many times the calls in flight. */
 const AVERAGED_ROUNDS = 4;
-/** An idle queue forgets its speed, or a wrong one could reject all calls that would correct it. */
+/** An idle queue forgets its measured speed, or a wrong one could reject all calls forever. */
 const SPEED_VALID_MS = 1000;
 
 export class DeadlineQueue {
@@ -96,7 +96,7 @@ export class DeadlineQueue {
     return this.#waiting;
   }
 
-  /** Runs the work in its turn. A call that gets none fails as `wait` does. */
+  /** Runs the work when the queue admits the call. Otherwise it rejects as `wait` does. */
   run<Result>(call: QueuedCall, work: () => Promise<Result>, weight = 1): Promise<Result> {
     const start = (): Promise<Result> => {
       const end = (): void => this.release(weight);
@@ -173,7 +173,7 @@ export class DeadlineQueue {
 
   #startWaiting(now: number): void {
     while (this.#options.hasCapacity(this)) {
-      // A listener for each call would cost more than a cancelled one that waits for its turn.
+      // Cancelled calls are dropped only here, because an abort listener for each costs more.
       while (this.#oldest?.call.signal?.aborted === true) {
         this.#reject(this.#oldest, cancelled());
         this.#cancelledAt = now;
@@ -197,7 +197,7 @@ export class DeadlineQueue {
     }
   }
 
-  /** Only the clock makes it reject a call, because a failover spoils the predictions. */
+  /** Picks the next call. It rejects only overdue calls, because a failover spoils predictions. */
   #choose(now: number): Waiter | undefined {
     const isOverdue = ({ call, reserveMs }: Waiter): boolean => call.deadline - now < reserveMs;
     const spareMs = ({ call, weight }: Waiter): number => {
@@ -263,7 +263,7 @@ export class DeadlineQueue {
     else older.newer = newer;
     if (newer === undefined) this.#newest = older;
     else newer.older = older;
-    // A waiter in the old generation would keep all later ones from minor GCs.
+    // Unlink it, or a waiter in V8's old generation would keep all later ones alive.
     waiter.older = undefined;
     waiter.newer = undefined;
   }
@@ -273,7 +273,7 @@ export class DeadlineQueue {
     waiter.reject(error);
   }
 
-  /** A retry within the same deadline would have even less time. */
+  /** Advises a retry only after the deadline, because an earlier one would have even less time. */
   #overloaded({ deadline }: QueuedCall): MatrixError {
     const { clock, awaited } = this.#options;
     const retryAfterMs = Math.max(0, deadline - clock.now());

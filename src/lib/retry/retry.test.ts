@@ -99,7 +99,7 @@ describe('Retry', () => {
 interface Target {
   readonly endsAfterMs: number;
   readonly end: string | MatrixError;
-  /** Its connection reports progress until then. */
+  /** The target's connection reports progress until this time. */
   readonly movesUntilMs?: number;
 }
 

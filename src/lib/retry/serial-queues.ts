@@ -14,7 +14,7 @@ export interface SerialQueuesOptions<Leader> {
   readonly heavyCost: number;
 }
 
-/** One call is replicated while another is applied, whatever they cost. */
+/** Two calls may always run, whatever they cost, so one replicates while the other is applied. */
 const CALLS_MIN = 2;
 
 export class SerialQueues<Leader extends object> {

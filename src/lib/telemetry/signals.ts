@@ -6,7 +6,7 @@ import { constants } from 'node:os';
 import { basename } from 'node:path';
 import { isatty } from 'node:tty';
 
-/** They request a graceful shutdown. SIGXCPU announces the SIGKILL of a CPU time limit. */
+/** These signals start a graceful shutdown. SIGXCPU announces the SIGKILL of a CPU time limit. */
 export const STOP_SIGNALS = supported(['SIGTERM', 'SIGINT', 'SIGXCPU']);
 
 /**

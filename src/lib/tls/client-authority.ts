@@ -16,7 +16,7 @@ export interface Validity {
 
 const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2';
 
-/** Undefined unless one of the authorities has signed it directly, for use by a client. */
+/** Undefined unless one of the authorities signed the certificate directly, for client use. */
 export function validityUnder(certificate: Certificate, authorities: string): Validity | undefined {
   const issuer = certificatesIn(authorities)
     .filter((one) => one.ca && isSignedBy(certificate, one))
@@ -28,7 +28,7 @@ export function validityUnder(certificate: Certificate, authorities: string): Va
   };
 }
 
-/** Like Go, it takes the last of several. Empty without one. */
+/** Returns the last of several common names, as Go does, or '' if there is none. */
 export function commonNameOf(certificate: Certificate, of: 'subject' | 'issuer'): string {
   const names: string | readonly string[] = certificate.toLegacyObject()[of]?.CN ?? [];
   return [names].flat().at(-1) ?? '';

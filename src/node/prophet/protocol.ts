@@ -337,7 +337,7 @@ export interface PlaceKeyspaceRequest {
 }
 
 export interface PlaceKeyspaceResponse {
-  /** It belongs to another keyspace, or to native keys, if it must be split first. */
+  /** If the shard must be split first, it still belongs to another keyspace or to native keys. */
   readonly shard: ShardMeta;
 }
 

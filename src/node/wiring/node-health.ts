@@ -195,7 +195,7 @@ function replicationCheck(
   return rejectsWrites(level) ? { name, problem: '', warning: text } : { name, problem: text };
 }
 
-/** Its group continues without it, and the store on this node is not affected. */
+/** Prophet's group continues without a corrupt member, and this node's store is not affected. */
 function describeMember({ reason }: QuarantinedShard): string {
   return `this node's Prophet member is corrupt and stays out of its group until you run \`mkv prophet replace\`: ${reason}`;
 }

@@ -22,9 +22,9 @@ import { followerDeployment } from './workloads.ts';
 
 type World = BackupWorld<MatrixKVBackup>;
 
-/** No watch reports a renewed certificate. */
+/** The operator polls, because no watch reports a renewed certificate. */
 const REQUEUE_IDLE_MS = 60_000;
-/** A process that crashes again and again is running for a moment each time. */
+/** A process must run this long after a crash, because a crash loop also runs for moments. */
 const STABLE_MS = 60_000;
 
 export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {

@@ -10,7 +10,7 @@ import { hashOf } from '../objects/hash.ts';
 import { labelsOf, workloadName } from './names.ts';
 import type { MatrixKVRestore, Success } from './resources.ts';
 
-/** It covers the name and what is restored, but neither the uid nor how the pod gets the backup. */
+/** Hashes the name and what to restore, but neither the uid nor how the pod gets the backup. */
 export function restoreIdOf({ metadata, spec = {} }: MatrixKVRestore): string {
   const { cluster, keyspace, as, backup, at, atRevision } = spec;
   return hashOf({ name: metadata.name, cluster, keyspace, as, backup, at, atRevision });

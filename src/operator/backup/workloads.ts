@@ -98,7 +98,7 @@ function backupOptions({ keep, rate, keyspace }: SharedBackupSpec): readonly str
   return [`--keep=${keep}`, ...option('rate', rate), ...option('keyspace', keyspace)];
 }
 
-/** It has no deadline, because it blocks nothing and may wait for a Secret or a volume. */
+/** The Job has no deadline, because it blocks nothing and may wait for a Secret or a volume. */
 export function restoreJob(input: Input, spec: RestoreSpec): KubeObject {
   const options = [
     // A pod may be lost between the end of the restore and its own exit.

@@ -8,7 +8,7 @@ import { list, quantity, text } from './spec-fields.ts';
 
 export interface AllowedNamespace {
   readonly name: string;
-  /** For each of its keyspaces. Infinity if there is no cap. */
+  /** The highest quota of each keyspace of the namespace. Infinity if there is no cap. */
   readonly quotaBytesMax: number;
 }
 

@@ -38,7 +38,7 @@ export interface StoreView
   /** The size of its shards, which excludes logs and garbage. */
   readonly sizeBytes: number;
   readonly capacityBytes: number;
-  /** Its disk has room for new replicas. */
+  /** Whether the store's disk has room for new replicas. */
   readonly isRoomy: boolean;
   readonly corruptReplicas: number;
 }

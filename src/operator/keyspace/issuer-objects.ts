@@ -12,7 +12,7 @@ import type { KeyspaceInput } from './keyspace-world.ts';
 import { issuedName, labelsOf, type Named, objectName } from './resource.ts';
 import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 
-/** The names and labels of these objects derive from it. */
+/** The identity from which the names and labels of the Certificate and the Secret derive. */
 export function inClusterNamespace(resource: KubeObject): Named {
   const { namespace = 'default' } = clusterKeyOf(resource);
   return { metadata: { namespace, name: storedNameOf(resource) } };
@@ -27,7 +27,7 @@ export function isCertificateOf(object: KubeObject, input: KeyspaceInput): boole
   return belongsTo(object, { owner: certificateOwnerOf(input), labels });
 }
 
-/** For a resource in another namespace, with which no garbage collection deletes them. */
+/** Garbage collection does not delete these objects with a resource in another namespace. */
 export async function deleteIssuerObjects(
   kube: KubeClient,
   { cluster, keyspace }: { readonly cluster: MatrixKVCluster; readonly keyspace: string },

@@ -13,7 +13,7 @@ import { crossNamespaceKeyOf } from './stored-name.ts';
 export interface KeyspaceTarget {
   readonly database: DatabaseClient;
   readonly node: NodeEndpoint;
-  /** Its name in the cluster. */
+  /** The keyspace's name in the cluster, which can differ from the name of its resource. */
   readonly keyspace: string;
 }
 

@@ -72,7 +72,7 @@ export function certificateOf(input: UserInput, tls: TlsSpec): KubeObject {
   return owned(certificateOwnerOf(input), { kind: KINDS.certificate, named, body: { spec } });
 }
 
-/** It names a user and no host, so it cannot pass as a node, an administrator or a server. */
+/** The certificate names a user and no host, so it cannot pass as a node, an admin or a server. */
 export function clientProfileOf(input: UserInput, tls: TlsSpec): CertificateProfile {
   const { resource, cluster } = input;
   const uri = clientUri(clusterIdOf(cluster), { type: 'user', name: userOf(input) });

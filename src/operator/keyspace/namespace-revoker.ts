@@ -36,7 +36,7 @@ export interface NamespaceRevokerOptions
 interface Run {
   readonly key: ObjectKey;
   readonly node: NodeEndpoint;
-  /** Those that the operator's users name. */
+  /** The keyspaces for which the operator has created users in the cluster. */
   readonly keyspaces: readonly string[];
 }
 
@@ -45,9 +45,9 @@ const PROPAGATION_MS = 5_000;
 
 export class NamespaceRevoker {
   readonly #options: NamespaceRevokerOptions;
-  /** By cluster. */
+  /** The running check of each cluster. */
   readonly #runs = new Map<string, Promise<void>>();
-  /** By cluster and keyspace, the cap that holds, because a request wakes a keyspace. */
+  /** The caps already enforced, by cluster and keyspace. Checking again would wake the keyspace. */
   readonly #caps = new Map<string, ReadonlyMap<string, number>>();
   readonly #closing = new AbortController();
 
@@ -81,7 +81,7 @@ export class NamespaceRevoker {
   async #revoke({ key, node, keyspaces }: Run): Promise<void> {
     const { clock, database, kube, observer, untilReconciled } = this.#options;
     const revoked = await this.#forDisallowed({ key, keyspaces }, async ({ keyspace, owner }) => {
-      // It may have seen the namespace as allowed, and would grant access again.
+      // A running reconcile may have seen the namespace as allowed, and would grant access again.
       await untilReconciled(owner);
       const target = { database, node, keyspace };
       const names = (await readUsers(target)).map(({ name }) => name);
@@ -111,7 +111,7 @@ export class NamespaceRevoker {
       if (owner === undefined || cap === Infinity || this.#closing.signal.aborted) continue;
       try {
         if (this.#caps.get(id)?.get(keyspace) !== cap) {
-          // It may have seen a higher cap.
+          // A running reconcile may have seen a higher cap, and would raise the quota again.
           await this.#options.untilReconciled(owner);
           await lowerQuota({ database: this.#options.database, node, keyspace }, cap);
         }
@@ -148,7 +148,7 @@ export class NamespaceRevoker {
     return done;
   }
 
-  /** Unless the cluster requires TLS, disabling a keyspace's authentication would open it. */
+  /** Skips a cluster that does not require TLS, where disabling a keyspace's auth would open it. */
   async #readManaged(key: ObjectKey): Promise<MatrixKVCluster | undefined> {
     const cluster = await this.#options.readCluster(key);
     const { tls, clusterVersion = 0 } = cluster?.status ?? {};

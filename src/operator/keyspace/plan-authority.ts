@@ -44,7 +44,7 @@ export function planAuthority(
   if (published === undefined || recorded.join() !== authorityUserOf(resource, published)) {
     return { actions: [...revocations, { type: 'create-authority' }] };
   }
-  // Backups omit the authorities.
+  // A restored keyspace has lost its trust, because backups omit the authorities.
   const auth = stored.keyspace?.auth;
   const isTrusted = auth?.enabled && auth.clientAuthorities.join() === published.fingerprint;
   return { actions: isTrusted ? refresh : [{ type: 'trust', pem: published.pem }, ...refresh] };
@@ -62,7 +62,7 @@ function publishedAuthorityOf({
 
 function planRefresh(world: KeyspaceWorld, pair: KeyPair): readonly KeyspaceAction[] {
   const { cluster, authoritySecret } = world;
-  // Kamaji restarts its control planes at each change, and a lost trust ConfigMap comes back.
+  // Wait for a lost trust ConfigMap, because Kamaji restarts its control planes at each change.
   if (authoritySecret === undefined || !cluster.tls?.trusted.length) return [];
   const object = authoritySecretOf(world, pair);
   return isCovered(object, authoritySecret) ? [] : [{ type: 'write', object }];

@@ -63,7 +63,7 @@ export interface ContainerState {
 export interface ContainerStatus {
   readonly name: string;
   readonly ready: boolean;
-  /** Its startup probe has succeeded. */
+  /** Whether the container's startup probe has succeeded. */
   readonly started?: boolean;
   readonly restartCount: number;
   readonly state?: ContainerState;

@@ -21,14 +21,14 @@ import {
 export interface PodFailure {
   readonly kind:
     | 'ImageUnavailable'
-    /** Its volume is pinned to a Node that was deleted. */
+    /** The pod's volume is pinned to a Node that was deleted. */
     | 'VolumeUnreachable'
     | 'PodUnschedulable'
     /** A container exits, or the kubelet cannot create it. */
     | 'PodCrashing'
     /** The node container is overdue, and the pod's status shows no error. */
     | 'PodNotStarted'
-    /** Its Node is unreachable or deleted. */
+    /** The pod's Node is unreachable or deleted. */
     | 'NodeLost';
   readonly text: string;
   /** Set only for the node container: the exit codes of other programs mean something else. */

@@ -28,7 +28,7 @@ import { type PodTls, withTls } from './pod-tls.ts';
 /** Otherwise `kubectl scale` would delete data. The operator deletes PVCs itself. */
 export const RETAIN_CLAIMS = { whenDeleted: 'Retain', whenScaled: 'Retain' } as const;
 
-/** They restart no pod: a node applies them at its next start, and an older one ignores them. */
+/** These settings restart no pod: they apply at a node's next start. Older releases ignore them. */
 const SAFEGUARDS = { MATRIXKV_READY_WHEN_REPLICATED: 'true', MATRIXKV_REQUIRE_VOLUME: 'true' };
 
 /** On a StatefulSet: the hash of the user's template that it was written for. */

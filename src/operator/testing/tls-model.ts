@@ -24,7 +24,7 @@ interface ModelPod {
   readonly mode: TlsMode;
   readonly revision: string;
   readonly supportsAuth: boolean;
-  /** It neither responds nor reloads its files. */
+  /** A pod that is down neither responds nor reloads its files. */
   isDown: boolean;
   files: { readonly leaf: Leaf; readonly trusted: readonly string[] } | undefined;
 }

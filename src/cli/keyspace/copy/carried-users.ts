@@ -1,4 +1,4 @@
-// The users and roles that a copy carries. It decides that before it copies anything.
+// Decides, before a copy starts, whether it includes the users and roles, and holds them.
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { KeyspaceAuth } from '../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
@@ -11,22 +11,22 @@ export interface UsersSummary {
 
 export interface UsersOptions {
   readonly skipUsers?: boolean | undefined;
-  /** For a copy that succeeds, but whose clients may fail. */
+  /** Reports a problem that does not fail the copy, but may break its clients. */
   readonly warn: (text: string) => void;
 }
 
 interface Route {
-  /** The current ones, as `KeyspaceService.users` returns them. */
+  /** Reads the source's users and roles, in the encoding of `KeyspaceService.users`. */
   read(): Promise<Uint8Array>;
-  /** Why the target cannot take any. */
+  /** Returns why the target cannot accept users and roles, or undefined if it can. */
   findObstacle(): Promise<string | undefined>;
 }
 
-/** Its message completes "The copy leaves out users and roles, because …". */
+/** The message must complete "The copy leaves out users and roles, because …". */
 export class UsersDeniedError extends Error {}
 
 export class CarriedUsers {
-  /** As of the last `refresh`. */
+  /** The users and roles that the last `refresh` read. Empty if the copy has none. */
   encoded: Uint8Array = EMPTY;
   readonly #warn: UsersOptions['warn'];
   #route: Route | undefined;
@@ -36,14 +36,13 @@ export class CarriedUsers {
     this.#route = skipUsers === true ? undefined : route;
   }
 
-  /** For the result of the copy. */
   get result(): { readonly auth?: UsersSummary } {
     if (this.encoded.length === 0) return {};
     const { users, roles, enabled } = KeyspaceAuth.decode(this.encoded);
     return { auth: { users: users.length, roles: roles.length, enabled } };
   }
 
-  /** It only warns if they cannot be carried, because such a copy has always been allowed. */
+  /** Reads the users. If they cannot be copied, it only warns, as such a copy was always valid. */
   async refresh(): Promise<void> {
     const route = this.#route;
     if (route === undefined) return;

@@ -23,7 +23,7 @@ interface Sides {
   readonly warn: (text: string) => void;
 }
 
-/** The stored keys do not show how large the requests of the etcd's clients are. */
+/** Warns if the etcd's limits are higher, because its clients may rely on them. */
 export async function findHigherLimits(
   etcd: EtcdClient,
   { name, maxRequestBytes, maxTxnOps }: RequestLimits & { readonly name: string },
@@ -63,8 +63,8 @@ export async function warnIfEtcdAllowsLess(
 }
 
 /**
- * Throws if the page has a key that no client could write again. It first reads the other pages,
- * so that the limit which it names is enough for the next attempt.
+ * Throws if a key of the page is too large for a client to update. It first reads the other pages,
+ * so that the error recommends a limit that fits the largest key of the whole source.
  */
 export async function checkSizes(
   { name, maxRequestBytes }: { readonly name: string; readonly maxRequestBytes: number },
@@ -84,7 +84,7 @@ export async function checkSizes(
   throw new MatrixError('TOO_LARGE', text);
 }
 
-/** Undefined unless the etcd has rejected a put of the keys for its size. */
+/** Returns an error with advice if the etcd rejected the keys for their size, else undefined. */
 export function tooLargeForEtcd(
   cause: unknown,
   { etcd, keys }: { readonly etcd: EtcdClient; readonly keys: readonly KeyspaceKey[] },

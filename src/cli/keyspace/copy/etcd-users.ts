@@ -15,7 +15,7 @@ import { readerOf, usersInSnapshot } from './snapshot-file.ts';
 
 const { methods } = Auth;
 
-/** Only a snapshot has the password hashes, so it takes a new one only if they have changed. */
+/** Only a snapshot has the password hashes. The reader downloads one after each auth change. */
 export function usersReaderOf(etcd: EtcdClient): () => Promise<Uint8Array> {
   let last: { readonly state: string; readonly users: Uint8Array } | undefined;
   const read = async (): Promise<Uint8Array> => {
@@ -51,7 +51,7 @@ export function usersForEtcd(copy: Copy<EtcdClient>): CarriedUsers {
   });
 }
 
-/** It enables authentication if the source has that, so no call can follow, except in `finish`. */
+/** Runs `finish` before it enables authentication, after which the etcd would reject our calls. */
 export async function addUsers(
   { etcd, random }: Pick<Copy<EtcdClient>, 'etcd' | 'random'>,
   encoded: Uint8Array,
@@ -75,7 +75,7 @@ export async function addUsers(
   if (enabled) await etcd.auth(methods.authEnable, {});
 }
 
-/** A cluster of an earlier version has no such calls. */
+/** Returns false for an older MatrixKV cluster, which lacks etcd's auth calls. */
 async function hasUsersOrRoles(etcd: EtcdClient): Promise<boolean> {
   const listed = await etcd.auth(methods.userList, {}).catch(ignore('UNSUPPORTED'));
   if (listed === undefined) return false;

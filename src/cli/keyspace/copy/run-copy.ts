@@ -19,7 +19,7 @@ export interface CopyRequest extends Omit<Copy, 'etcd'> {
   /** The value of `--from` or `--to`. */
   readonly location: string;
   readonly options: EtcdOptions & { readonly timeout: number };
-  /** For `--follow`. */
+  /** Set only with `--follow`. */
   readonly move: MoveOptions | undefined;
   readonly cluster: Target;
 }
@@ -58,7 +58,7 @@ export async function copyTo(request: CopyRequest): Promise<CopyResult> {
   return await moveToEtcd({ ...request, ...move, etcd, connect: () => connectToKeyspace(request) });
 }
 
-/** Uses the first endpoint that serves it. */
+/** Connects to the first endpoint that serves the keyspace. */
 async function connectToKeyspace({ name, cluster, options }: CopyRequest): Promise<EtcdClient> {
   let failure: unknown;
   for (const endpoint of cluster.endpoints) {

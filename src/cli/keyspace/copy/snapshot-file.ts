@@ -84,7 +84,7 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
     closeSync(this.#descriptor);
   }
 
-  /** True for the file of a member that still runs. */
+  /** Whether the file has changed since it was opened, as that of a running member does. */
   #isInUse(): boolean {
     const { size, mtimeMs } = fstatSync(this.#descriptor);
     return size !== this.#stats.size || mtimeMs !== this.#stats.mtimeMs;

@@ -13,7 +13,7 @@ export const KEYSPACE_HEAD = {
   /** 16 hex digits that change when the keyspace is created again, or its cluster recovered. */
   historyId: stringIn,
   revision: numberIn,
-  /** The node's time after it has read the revision, so no change up to it is newer. */
+  /** The node's time after it read the revision. All changes up to the revision are older. */
   at: numberIn,
 };
 
@@ -32,8 +32,8 @@ export interface ChangeQuery {
 }
 
 /**
- * `keys` are the changes in their order, and a deletion has version 0. `leases` are those that
- * they name and that have not ended.
+ * `keys` are the changes in order, and a deletion has version 0. `leases` are the leases of those
+ * keys, except for those that have ended.
  */
 export interface ChangePage extends KeyspaceContent {
   readonly next: ChangePosition;

@@ -1,4 +1,4 @@
-// What a keyspace can be full of, in the words that `mkv`, the console and the operator share.
+// The limits that make a keyspace full, with the texts that `mkv`, console and operator share.
 
 export const KEYSPACE_LIMITS = ['quota', 'index', 'leases', 'memory', 'disk'] as const;
 
@@ -6,7 +6,7 @@ export type KeyspaceLimit = (typeof KEYSPACE_LIMITS)[number];
 
 export interface FullKeyspace {
   readonly name: string;
-  /** Any other release may report a limit that this one does not know. */
+  /** The limits that were reached. Another release may report one that this one does not know. */
   readonly full: readonly string[];
 }
 

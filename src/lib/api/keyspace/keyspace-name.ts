@@ -8,7 +8,7 @@ import { NATIVE_END } from '../../kernel/native-range.ts';
 /** The keyspace of an etcd call that selects none. */
 export const DEFAULT_KEYSPACE = 'default';
 
-/** It leaves room for `-etcd` in a DNS label. */
+/** The name plus `-etcd`, which names the keyspace's Service, must fit a DNS label. */
 export const KEYSPACE_NAME_LENGTH_MAX = 58;
 
 export function isKeyspaceName(name: string): boolean {

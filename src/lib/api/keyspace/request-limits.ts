@@ -1,5 +1,5 @@
 // The limits on a request that a keyspace can raise, like etcd's `--max-request-bytes` and
-// `--max-txn-ops`. They cannot be below the defaults, so only a larger request needs to know them.
+// `--max-txn-ops`. No limit is below its default, so only larger requests need to look it up.
 
 import type { Keyspace } from '../admin/cluster.ts';
 
@@ -17,7 +17,7 @@ type GivenLimits = { readonly [Name in keyof RequestLimits]?: number | undefined
 /** etcd's defaults. */
 export const DEFAULT_REQUEST_LIMITS: RequestLimits = { maxRequestBytes: 1.5 * MIB, maxTxnOps: 128 };
 
-/** docs/adr/0065-tenants.md derives them. Higher ones need a new cluster version. */
+/** ADR 0065 derives these ceilings. Raising them needs a new cluster version. */
 export const HIGHEST_REQUEST_LIMITS: RequestLimits = { maxRequestBytes: 10 * MIB, maxTxnOps: 1024 };
 
 /** Room for a transaction that also compares and reads the longest key, as Kubernetes sends it. */
@@ -58,7 +58,7 @@ export function recommendedMiB(putBytes: number): number {
   return Math.ceil(bytes / MIB);
 }
 
-/** Undefined unless the keyspace has a key that no client can write again. */
+/** Returns a warning if the keyspace has a key that is too large for a client to update. */
 export function describeOversized({
   name,
   oversizedPutBytes: bytes,

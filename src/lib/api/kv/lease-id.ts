@@ -39,7 +39,7 @@ export function withSecret(name: Uint8Array, random: Random): Uint8Array {
   return concatBytes(name, Uint8Array.of(0), secret).subarray(0, KEY_BYTES_MAX);
 }
 
-/** It also shortens a name that only looks like one with a secret. */
+/** Undoes `withSecret`. A name that only looks as if it had a secret is shortened too. */
 export function withoutSecret(name: Uint8Array): Uint8Array {
   const end = name.length - SECRET_BYTES - 1;
   // A name of the greatest length may end with a part of a secret.

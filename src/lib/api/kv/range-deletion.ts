@@ -71,7 +71,7 @@ export class RangeDeletion {
   }
 }
 
-/** It is only the cause if an earlier attempt lost its connection, as in a rolling upgrade. */
+/** UNSUPPORTED is nested in `cause` if an earlier attempt lost its connection, as in an upgrade. */
 function isUnsupported(error: unknown): boolean {
   return (
     error instanceof MatrixError && (error.code === 'UNSUPPORTED' || isUnsupported(error.cause))

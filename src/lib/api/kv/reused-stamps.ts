@@ -1,5 +1,5 @@
-// A client chooses its stamps, and a repeated one gets the result of the first request (ADR 0005).
-// Shards do not store that request, so a reuse shows only in a result that cannot be the second's.
+// Detects a client that reuses a stamp. It gets the result of its first request (ADR 0005), which
+// shards do not store. So a reuse shows only if the new request cannot have that result.
 
 import { invalid, type MatrixError } from '../../kernel/errors.ts';
 import type { BatchEntry, BatchedResult, BatchResult, WriteResult } from './kv-types.ts';
@@ -18,7 +18,7 @@ export function checkedWriteResult(
   return { applied, existed, version };
 }
 
-/** The same for a batch. It omits the results of range locks, which follow all others. */
+/** Like `checkedWriteResult`, for a batch. Drops the trailing results of range locks. */
 export function checkedBatchResult(
   { writes, ranges }: Commit,
   { applied, results }: BatchResult,
@@ -39,7 +39,7 @@ function fits(write: BatchEntry, result: BatchedResult, isApplied: boolean): boo
   const isWritten = isApplied && write.type !== 'check';
   if ((write.type === 'increment') !== ((value ?? failure) !== undefined)) return false;
   if (version > 0 !== (existed || isWritten)) return false;
-  // The condition of a lease's own delete is not in its result.
+  // A delete that sweeps an ended lease has a condition that the result does not show.
   if (write.type === 'delete' && write.sweep !== undefined) return true;
   if (write.type === 'touch' && !existed) return !conditionHeld;
   switch (write.precondition?.type) {

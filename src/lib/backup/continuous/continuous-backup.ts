@@ -20,7 +20,7 @@ const ENDING_MS = 10_000;
 const MARK_MS = { min: 100, perKeyspace: 10, max: 1000 };
 const UPLOADS_MAX = 8;
 const SEGMENT_BYTES = 2 * 2 ** 20;
-/** What all followers hold together while they wait for more changes. */
+/** The total size of the changes that all followers may buffer before they upload them. */
 const BUFFERS_BYTES = 32 * 2 ** 20;
 
 export interface FollowOptions extends FullBackupOptions {
@@ -50,7 +50,7 @@ export class ContinuousBackup {
     );
   }
 
-  /** Fails only at its start, if the arguments are wrong. Later failures show as lag. */
+  /** Rejects only at the start, if the arguments are wrong. Later failures show as lag. */
   async run(): Promise<void> {
     const { clock, signal } = this.#options;
     requireZstd();
@@ -103,7 +103,7 @@ export class ContinuousBackup {
       listing.start(() => fullBackups.refresh());
       if (fullBackups.isPruneDue) pruning.start(() => fullBackups.prune());
     }
-    // The followers need not wait for these.
+    // Stop the followers first, so that they do not wait for a running listing or prune.
     for (const one of this.#followers.values()) one.stop.abort();
     await Promise.all([listing.ended(), pruning.ended()]);
   }
@@ -128,7 +128,7 @@ export class ContinuousBackup {
   }
 }
 
-/** Fails if waiting would help no keyspace, as with a typo or a missing permission. */
+/** Throws if every keyspace fails permanently, as with a typo or a missing permission. */
 async function checkAccess(options: FollowOptions): Promise<void> {
   const call = callOptions(options, ACCESS_TIMEOUT_MS);
   const calls = options.only?.map((name) => options.changes.head(name, call)) ?? [

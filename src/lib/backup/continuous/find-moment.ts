@@ -31,7 +31,7 @@ export interface Moment {
   readonly revision: number;
   /** When the keyspace had that revision. Unknown if the revision was asked for. */
   readonly at: number | undefined;
-  /** They have all changes after the base up to the revision. Both their ends ascend. */
+  /** The changes from the base up to the revision. The segments' starts and ends both ascend. */
   readonly segments: readonly StoredSegment[];
 }
 
@@ -54,12 +54,12 @@ export async function findMoment(context: BackupContext, query: MomentQuery): Pr
     const text = `${context.store.location} has changes of keyspace ${keyspace} from several clusters: choose the backup to start from with --backup`;
     throw invalid(text);
   }
-  // Otherwise a segment would be reported as corrupt.
+  // Check the key first, because a wrong key would make a segment look corrupt.
   const mismatch = origins.map((backup) => keyMismatch(backup, context.key)).findLast(Boolean);
   if (mismatch !== undefined) throw mismatch;
   if (moment === 'latest') {
     const newest = must(bases.at(-1), 'A period must start at a backup');
-    // No follower has continued it.
+    // The newest backup is ahead of all saved changes, so it is the latest moment.
     if (newest.revision > period.last.revision)
       return { base: newest, revision: newest.revision, at: undefined, segments: [] };
     checkComplete(period);
@@ -99,7 +99,7 @@ function covers({ first, last }: Period, moment: WantedMoment): boolean {
   return first.revision <= moment.revision && moment.revision <= last.revision;
 }
 
-/** A time stands for the last mark that is not after it, so no later change is included. */
+/** Resolves a time to the last mark at or before it, so that no later change is included. */
 async function resolve(
   context: BackupContext,
   { period, moment }: { readonly period: Period; readonly moment: WantedMoment },

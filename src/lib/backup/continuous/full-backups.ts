@@ -1,5 +1,5 @@
-// The full backups from which the followers of one process start: it knows those of the location,
-// takes new ones, and prunes those that they replace.
+// Manages the full backups from which the followers of one process start: it lists the existing
+// ones, takes new ones, and prunes those that are superseded.
 
 import { createHash } from 'node:crypto';
 import { must } from '../../kernel/assert.ts';
@@ -21,7 +21,7 @@ import { CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
 import { Slots } from '../tasks/slots.ts';
 import { type Base, basesOf } from './periods.ts';
 
-/** Each holds several chunks in memory. */
+/** Limits concurrent backups, because each holds several chunks in memory. */
 const BACKUPS_MAX = 3;
 
 export interface FullBackupOptions extends Omit<KeyspaceBackupOptions, 'names' | 'listed'> {
@@ -32,9 +32,9 @@ export interface FullBackupOptions extends Omit<KeyspaceBackupOptions, 'names' |
 export class FullBackups {
   readonly #options: FullBackupOptions;
   readonly #slots = new Slots(BACKUPS_MAX);
-  /** An earlier listing must not replace a later one. */
+  /** Serializes the listings, so that an earlier one cannot overwrite a later one. */
   readonly #listings = new Slots(1);
-  /** By keyspace. */
+  /** By keyspace, the hash of the users in the backup that was checked last. */
   readonly #users = new Map<string, { readonly backupId: string; readonly hash: string }>();
   #listed: readonly BackupSummary[] = [];
   #bases = new Map<string, readonly Base[]>();
@@ -66,7 +66,7 @@ export class FullBackups {
     });
   }
 
-  /** Asks `isNeeded` when its turn has come, because another follower may have been faster. */
+  /** Calls `isNeeded` once it has a slot, because another process may have made the backup. */
   async create(name: string, isNeeded: () => boolean): Promise<void> {
     this.#unfinished += 1;
     try {

@@ -1,6 +1,6 @@
-// Follows one keyspace. It keeps noting marks: the keyspace's revision, and the time after that
-// read. Two tasks run beside that, so that a slow location costs no marks: one saves the changes up
-// to the newest mark, and the other takes a full backup when one is needed.
+// Follows one keyspace. The main loop records marks: the keyspace's revision, and the time after
+// reading it. Background tasks save the changes up to the newest mark, check the users, and take
+// full backups, so that a slow location does not hold up the marks.
 
 import type { ChangeService, KeyspaceHead } from '../../api/keyspace/change-service.ts';
 import { sleep } from '../../kernel/clock.ts';
@@ -17,37 +17,36 @@ import { RepeatedTask } from './repeated-task.ts';
 import { appendMark, SegmentWriter } from './segment-writer.ts';
 
 const FLUSH_MS = 4000;
-/** The longest time for which the covered period of an idle keyspace is not extended. */
+/** An idle keyspace saves its marks at least this often, which extends its covered period. */
 const IDLE_FLUSH_MS_MAX = 60_000;
-/** Only a full backup holds the users, so this also limits how often their changes cause one. */
+/** A change of the users needs a new full backup, so this also limits the rate of those. */
 const USERS_CHECK_MS = 60_000;
 const CALL_TIMEOUT_MS = 8000;
-/** Within this time, a lower revision may only be a slower read than that of another follower. */
+/** A lower revision counts as a rollback only after this long. Before, it may be a slow read. */
 const ROLLBACK_MS = 2 * CALL_TIMEOUT_MS;
-/** In an outage of the location, marks are thinned out, and after 50 minutes they end. */
+/** While the location is down, marks are thinned to one per second, for about 50 minutes. */
 const UNSAVED_MARKS = { denseMax: 600, sparseMs: 1000, max: 3600 };
 
 export interface FollowerContext extends BackupContext {
   readonly changes: ChangeService;
   readonly fullBackups: FullBackups;
   readonly fullEveryMs: number;
-  /** Only a follower with a slot holds a page, so a slow location bounds the reads. */
+  /** A follower needs a slot to read a page, so a slow location also slows down the reads. */
   readonly slots: Slots;
-  /** The changes that a follower may hold without a slot. */
+  /** The size of the changes that a follower may buffer without a slot. */
   readonly bufferBytes: () => number;
   /** The time between two marks, which is the precision of a restore to a time. */
   readonly markMs: () => number;
 }
 
 export class KeyspaceFollower {
-  /** The location can restore the keyspace as it was at this time. Until then, the start. */
+  /** The newest time to which the location can restore the keyspace. Initially the start time. */
   coveredUntil: number;
   readonly #context: FollowerContext;
   readonly #name: string;
   readonly #tasks: Readonly<Record<'mark' | 'save' | 'users' | 'backUp', RepeatedTask>>;
-  /** The newest one that was read. */
   #head: KeyspaceHead | undefined;
-  /** Those that are not saved yet, oldest first. */
+  /** The marks that are not saved yet, oldest first. */
   #marks: Mark[] = [];
   #writer: SegmentWriter | undefined;
   /** The chain of a backup below this revision cannot be continued. */
@@ -75,7 +74,7 @@ export class KeyspaceFollower {
     };
   }
 
-  /** Saves the last changes after `stop`. Only the signal of the context aborts that. */
+  /** Runs until `stop`, then saves the last changes. Only the context's signal aborts that save. */
   async run(stop: AbortSignal): Promise<void> {
     const { mark, save, users, backUp } = this.#tasks;
     while (!stop.aborted) {
@@ -123,7 +122,7 @@ export class KeyspaceFollower {
     return bases.filter(({ revision }) => revision >= this.#baseRevisionMin);
   }
 
-  /** A chain that has not reached the newest backup yet is continued too, which avoids a gap. */
+  /** Prefers the previous backup's chain if the newest has no segment yet, which avoids a gap. */
   async #open(newest: Base): Promise<SegmentWriter> {
     const previous = this.#bases().at(-2);
     let writer = await SegmentWriter.open(this.#context, newest);
@@ -188,7 +187,7 @@ export class KeyspaceFollower {
         this.#flushedAt = this.#context.clock.now();
       }
     } catch (error) {
-      // This frees the changes. The location says where to go on.
+      // Drop the buffered changes. The next writer resumes after the last saved segment.
       this.#writer = undefined;
       throw error;
     }

@@ -16,7 +16,7 @@ import { basesOf } from './periods.ts';
 
 const BATCH_OBJECTS = 1000;
 
-/** In batches, because there may be millions. No backup may be running. */
+/** Yields batches, because there may be millions of segments. No backup may be running. */
 export async function* obsoleteSegments(
   { store, signal }: Storage,
   { kept, now }: { readonly kept: readonly BackupSummary[]; readonly now: number },

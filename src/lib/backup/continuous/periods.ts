@@ -29,7 +29,7 @@ export interface Chain {
 
 export interface Period {
   readonly keyspace: string;
-  /** Every time and every revision from one to the other is covered. */
+  /** Every time and every revision from `first` to `last` can be restored. */
   readonly first: Mark;
   readonly last: Mark;
   readonly chain: Chain;
@@ -37,7 +37,7 @@ export interface Period {
   readonly bases: readonly Base[];
 }
 
-/** In the order of their revisions. No backup of the cluster is one: it has another retention. */
+/** Sorted by revision. Excludes backups of the whole cluster, which have their own retention. */
 export function basesOf(backups: readonly BackupSummary[]): Base[] {
   return backups
     .filter((backup) => !backup.missingNativeKeys)
@@ -45,7 +45,7 @@ export function basesOf(backups: readonly BackupSummary[]): Base[] {
     .sort((a, b) => a.revision - b.revision || a.at - b.at);
 }
 
-/** Takes the result of `listSegments`. */
+/** `listed` must be sorted as `listSegments` returns it. */
 export function chainFrom({ revision }: Mark, listed: readonly StoredSegment[]): Chain {
   const start = positionAfter(revision);
   const segments: StoredSegment[] = [];
@@ -58,7 +58,7 @@ export function chainFrom({ revision }: Mark, listed: readonly StoredSegment[]):
   return { segments, end, beyond: undefined };
 }
 
-/** It lists the segments of one keyspace at a time, so a caller need not hold all of them. */
+/** Yields the periods of one keyspace at a time, so a caller need not hold all segments. */
 export async function* findPeriods(storage: Storage, all: readonly Base[]): AsyncIterable<Period> {
   for (const history of new Set(all.map(historyPrefix))) {
     let bases = all.filter((base) => historyPrefix(base) === history);
@@ -72,7 +72,7 @@ export async function* findPeriods(storage: Storage, all: readonly Base[]): Asyn
   }
 }
 
-/** A chain has several periods if nobody noted the times of some of its changes. */
+/** Splits a chain into periods wherever no marks cover the time between two segments. */
 function* periodsOf(chain: Chain, bases: readonly Base[]): Iterable<Period> {
   const { name: keyspace, revision, at } = must(bases[0], 'A chain must have a backup');
   let [first, last] = [

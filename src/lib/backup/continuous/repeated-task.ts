@@ -1,5 +1,5 @@
-// Work of a long-running process that is repeated after a failure. It runs once at a time, and
-// reports each problem once. Only a failed assertion is thrown.
+// A task that a long-running process repeats, also after failures. Runs never overlap, and each
+// problem is reported once. Only a failed assertion is thrown.
 
 import { AssertionError } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
@@ -38,7 +38,7 @@ export class RepeatedTask {
     this.#begin(work);
   }
 
-  /** Runs the work after any earlier run, whatever has failed. */
+  /** Waits for the current run, then runs the work, without the delay after a failure. */
   async run(work: () => Promise<void>): Promise<void> {
     await this.ended();
     this.#begin(work);

@@ -13,7 +13,7 @@ import { readKeyspaceChunk } from '../location/chunks.ts';
 import { readSegments } from '../location/segments.ts';
 import type { Moment } from './find-moment.ts';
 
-/** For a lease that had ended before the follower saw it. Its holder has time to renew it. */
+/** The TTL for a lease that ended before the follower read it. Its holder has time to renew it. */
 const UNKNOWN_TTL_SECONDS = 60;
 const SEEN_BYTES_MAX = 48 * 2 ** 20;
 /** The memory of a remembered key, in addition to its bytes. */
@@ -27,7 +27,7 @@ export interface ReplayOptions extends BackupContext, Pick<Moment, 'revision' | 
   readonly seenBytesMax?: number | undefined;
 }
 
-/** A range of keys, as strings of bytes. An empty end is none. */
+/** The key range of one pass, with one character per byte. An empty `end` means no upper bound. */
 interface Pass {
   readonly start: string;
   end: string;
@@ -40,7 +40,7 @@ export class Replay {
   /** Complete once `batches` has ended. */
   readonly totals = { keys: 0, sizeBytes: 0 };
   readonly #options: ReplayOptions;
-  /** By the lease of each key so far. Undefined until its TTL is found. */
+  /** The TTLs of the leases of the keys so far. A value is undefined until the TTL is found. */
   readonly #ttls = new Map<bigint, number | undefined>();
 
   constructor(options: ReplayOptions) {
@@ -58,7 +58,7 @@ export class Replay {
     } while (start !== '');
   }
 
-  /** The leases that have keys. Call it after `batches`, because a TTL can be found last. */
+  /** Returns the leases that have keys. Call it after `batches`, which collects them. */
   async leases(): Promise<readonly KeyspaceLease[]> {
     for (const chunk of this.#options.base.leaseChunks) {
       this.#learn((await readKeyspaceChunk(this.#options, { chunk, part: 'leases' })).leases);
@@ -117,7 +117,7 @@ export class Replay {
     return key < pass.end;
   }
 
-  /** Returns its size. */
+  /** Records the lease and the size of a restored key, and returns the size. */
   #use({ key, value, lease }: KeyspaceKey): number {
     if (lease !== 0n && !this.#ttls.has(lease)) this.#ttls.set(lease, undefined);
     this.totals.sizeBytes += key.length + value.length;

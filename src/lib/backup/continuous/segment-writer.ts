@@ -16,7 +16,7 @@ import { writeObject } from '../location/objects.ts';
 import { listSegments, readSegment } from '../location/segments.ts';
 import { chainFrom } from './periods.ts';
 
-/** If changes lie between two marks that are further apart, the time between is not covered. */
+/** If two marks with changes between them are further apart, no time between can be restored. */
 const MARK_DISTANCE_MS_MAX = 10_000;
 const LEASE_BYTES = 24;
 
@@ -37,7 +37,7 @@ export class SegmentWriter {
   readonly #context: BackupContext;
   readonly #ttls = new Map<bigint, number>();
   #pages: Uint8Array[] = [];
-  /** The first is the last of the previous segment, unless the time between is not covered. */
+  /** Starts with the last mark of the previous segment, unless the time between is not covered. */
   #marks: Mark[];
 
   /** Continues the chain of this backup. */
@@ -77,7 +77,7 @@ export class SegmentWriter {
     this.position = next;
   }
 
-  /** The changes up to its revision must have been added. */
+  /** The caller must have added the changes up to the mark's revision. */
   async addMark(mark: Mark): Promise<void> {
     const { revision, at } = this.lastMark;
     if (mark.revision === revision || mark.at - at <= MARK_DISTANCE_MS_MAX) {
@@ -101,7 +101,7 @@ export class SegmentWriter {
     const segment = { isFirst: saved.isEmpty, marks: this.#marks, leases, pages: this.#pages };
     const bytes = encodeSegment(segment, { object, key, random });
     await writeObject(this.#context, { object, bytes }).catch(async (error: unknown) => {
-      // A restore would prefer a damaged segment to the one that replaces it.
+      // Delete a corrupt upload, because a restore would prefer it to its replacement.
       if (error instanceof BackupError)
         await this.#context.store.delete(object, this.#context.signal);
       throw error;
@@ -114,7 +114,7 @@ export class SegmentWriter {
   }
 }
 
-/** Of the marks of one revision, the first and the last say all. */
+/** Keeps only the first and the last mark of a revision, because those between add nothing. */
 export function appendMark(marks: Mark[], mark: Mark): void {
   if (marks.at(-2)?.revision === mark.revision) marks.pop();
   marks.push(mark);

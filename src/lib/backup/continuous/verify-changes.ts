@@ -31,7 +31,7 @@ export async function verifyChanges(
   }
   const { beyond } = chain;
   const reachesNext = next !== undefined && next.revision < chain.end.revision;
-  // After a gap that a follower has noticed, it starts a new chain.
+  // A follower that notices a gap starts a new chain, so any other gap is a lost segment.
   if (beyond !== undefined && !reachesNext && !(await readSegment(context, beyond)).isFirst) {
     const text = `The changes of keyspace ${base.name} from revision ${chain.end.revision} until ${formatTime(beyond.firstAt)} are missing from ${history}`;
     throw new BackupError(text, { reason: 'missing', object: history });

@@ -104,7 +104,7 @@ export function rolledBack({ name, clusterId }: BackupSummary): MatrixError {
   return new MatrixError('PRECONDITION_FAILED', text);
 }
 
-/** A prune needs to read all manifests of a location, and it has only one key. */
+/** All backups of a location must share one key, because a prune must read every manifest. */
 export function checkSameKey(
   { store, key }: BackupContext,
   backups: readonly BackupSummary[],
@@ -136,7 +136,7 @@ async function acquireAfterPrunes(context: BackupContext, lock: LocationLock): P
   }
 }
 
-/** The earlier backup only saves work, so a problem with it does not stop this one. */
+/** Undefined if the manifest is unreadable: an earlier backup only saves work for the new one. */
 export async function manifestOf(
   context: BackupContext,
   backup: BackupSummary | undefined,
@@ -174,7 +174,7 @@ async function commit(
     while (!lock.isHeld) await checkChunks();
   } catch (error) {
     await store.delete(object).catch(() => {
-      // The first error says more.
+      // The original error is more useful than that of the cleanup.
     });
     throw error;
   }

@@ -18,11 +18,11 @@ import { callWithRetries, type RetriedCall } from '../tasks/retried-call.ts';
 import { storeChunks, type UploadContext } from './store-chunks.ts';
 
 const ATTEMPTS_MAX = 4;
-/** It outlasts several elections, and is how long a lost keyspace delays a backup. */
+/** How long a call is retried: longer than several elections. A lost keyspace costs this delay. */
 const PATIENCE_MS = 30_000;
 /** The revision was compacted, or the keyspace was deleted and perhaps created again. */
 const CHANGE_CODES: readonly ErrorCode[] = ['HISTORY_GONE', 'NOT_FOUND', 'PRECONDITION_FAILED'];
-/** These concern the caller, and would fail for the next keyspace too. */
+/** These errors concern the caller, so the next keyspace would fail with them too. */
 const CALLER_CODES: readonly ErrorCode[] = [
   'CANCELLED',
   'UNAUTHENTICATED',
@@ -39,7 +39,7 @@ export interface KeyspaceCopy extends UploadContext {
 /** Tells the failures of one keyspace from those of the storage. */
 export class KeyspaceReadError extends MatrixError {}
 
-/** A new attempt may avoid it. */
+/** The keyspace was compacted or replaced during the copy, so a new attempt may succeed. */
 class KeyspaceChangedError extends KeyspaceReadError {}
 
 export function callKeyspace<Result>(
@@ -103,7 +103,7 @@ export async function copyKeyspace(
     call: (call) => copy.keyspaces.users(name, call),
   }).catch(rethrowAsChange);
   if (first.isLast) {
-    // Only a later page shows that these are not the data of a replacement, or of a new keyspace.
+    // A further read fails if the keyspace was replaced before its leases and users were read.
     const lastKey = first.keys.at(-1)?.key ?? EMPTY;
     await readPage(copy, { name, after: { revision: first.revision, lastKey } });
   }
@@ -132,7 +132,7 @@ export async function copyKeyspace(
 interface Reading {
   readonly name: string;
   readonly first: KeyspacePage;
-  /** By lease. It gains the leases that ended after the revision, so that their keys stay. */
+  /** TTLs by lease. `readKeys` adds leases that ended after the revision, to keep their keys. */
   readonly ttls: Map<bigint, number>;
 }
 

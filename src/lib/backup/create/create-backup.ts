@@ -45,7 +45,7 @@ export interface CreateResult extends BackupResult {
   readonly skippedShards: number;
 }
 
-/** It succeeds without the parts that are unavailable: see the `Scope` of the result. */
+/** Succeeds even if parts are unavailable. The `Scope` of the result lists what is missing. */
 export function createBackup(options: CreateOptions): Promise<CreateResult> {
   return withLockedLocation(options, async (location) => {
     // Each snapshot starts with an empty list of shards, so a backup never mixes two of them.

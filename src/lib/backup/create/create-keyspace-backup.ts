@@ -46,7 +46,7 @@ interface Copied {
   readonly keyspace: BackupKeyspace;
 }
 
-/** It succeeds if it can read one of them: see `missingKeyspaces` of the result. */
+/** Succeeds if at least one keyspace is readable. `missingKeyspaces` lists the others. */
 export function createKeyspaceBackup(options: KeyspaceBackupOptions): Promise<BackupResult> {
   const names = [...new Set(options.names)].sort();
   return withLockedLocation(options, async (location) => {
@@ -74,7 +74,7 @@ export function createKeyspaceBackup(options: KeyspaceBackupOptions): Promise<Ba
   });
 }
 
-/** For a cluster that has no snapshot. Undefined if no keyspace can be read either. */
+/** The fallback without a cluster snapshot. Undefined if no keyspace is readable either. */
 export async function copyWithoutNativeKeys(
   options: Omit<KeyspaceBackupOptions, 'names'>,
   location: LockedLocation,
@@ -121,7 +121,7 @@ function commit(
   });
 }
 
-/** A new history compacts all earlier revisions, so the keys belong to the history of the head. */
+/** The keys always match the head's `historyId`: a new history compacts all earlier revisions. */
 async function copyAtHead(
   copy: KeyspaceCopy & Omit<KeyspaceBackupOptions, 'names'>,
   { name, location }: { readonly name: string; readonly location: LockedLocation },

@@ -17,16 +17,16 @@ const TIME_MAX = 253_402_300_799_999;
 export interface Scope {
   /** Present if the backup has nothing but these keyspaces: no shards, and an empty policy. */
   readonly onlyKeyspaces?: readonly KeyspaceMoment[] | undefined;
-  /** The keyspaces that it should have, but that could not be read. Absent if there are none. */
+  /** The keyspaces that the backup should have, but could not read. Absent if there are none. */
   readonly missingKeyspaces?: readonly string[] | undefined;
   /**
-   * It is a backup of the cluster, which had no snapshot. It has `onlyKeyspaces` too, so a release
-   * that ignores this field neither restores a cluster from it, nor prunes a complete one for it.
+   * Set if a cluster backup got no cluster snapshot. `onlyKeyspaces` is set too, so a release
+   * that ignores this field neither restores a cluster from it nor prunes a complete one for it.
    */
   readonly missingNativeKeys?: true | undefined;
 }
 
-/** The revision of a keyspace at one time. No change up to it is newer. */
+/** A revision of a keyspace, and a time by which all changes up to it had happened. */
 export interface Mark {
   readonly revision: number;
   /** Milliseconds since 1970, on a node's clock. */

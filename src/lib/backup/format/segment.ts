@@ -21,11 +21,11 @@ import { decompress } from './zstd.ts';
 const SIZE_BYTES = 4;
 
 export interface Segment {
-  /** It starts at a backup, and continues no other segment. */
+  /** Whether the segment starts at a full backup, instead of continuing another segment. */
   readonly isFirst: boolean;
   /** At least one, oldest first. */
   readonly marks: readonly Mark[];
-  /** Those that the changes name, unless they had ended when the changes were read. */
+  /** The leases of the changed keys, except those that had ended when the changes were read. */
   readonly leases: readonly KeyspaceLease[];
   /** Oldest first. A deletion has version 0. */
   readonly changes: readonly KeyspaceKey[];
@@ -48,7 +48,7 @@ export function encodeSegment(
   return concatBytes(size, encodeChunk(content, { ...options, id: options.object }));
 }
 
-/** Checks it against its name. Throws BackupError. */
+/** Also checks that the content matches the segment's name. Throws BackupError. */
 export function decodeSegment(
   stored: Uint8Array,
   { name, key }: { readonly name: SegmentName; readonly key: BackupKey | undefined },

@@ -51,7 +51,7 @@ export async function* readSegments(
     for (const name of names) {
       const download = readSegment(context, name).then((segment) => ({ ...name, ...segment }));
       download.catch(() => {
-        // It is thrown in its turn.
+        // The error is thrown when the loop yields this download.
       });
       if (downloads.push(download) === DOWNLOADS_MAX) yield* downloads.splice(0, 1);
     }

@@ -27,7 +27,7 @@ export interface ImportContext extends BackupContext {
 export interface Import {
   readonly backup: BackupSummary;
   readonly keyspace: BackupKeyspace;
-  /** Its name in the cluster. */
+  /** The keyspace's name in the cluster. */
   readonly name: string;
   /** The revision to restore, if it is after that of the backup. */
   readonly revision?: number | undefined;

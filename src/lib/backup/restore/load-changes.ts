@@ -13,7 +13,7 @@ import {
   loadedSoFar,
 } from './keyspace-import.ts';
 
-/** Leases do not expire before the keyspace opens, and get their real TTLs until then. */
+/** A placeholder. No lease expires before the keyspace opens, and the real TTLs are set first. */
 const PROVISIONAL_TTL_SECONDS = 60;
 
 type Context = ImportContext & Pick<ReplayOptions, 'seenBytesMax'> & { readonly advance: Advance };
@@ -26,7 +26,7 @@ export async function loadChanges(
   const { revision, segments } = moment;
   const replay = new Replay({ ...context, base: job.keyspace, revision, segments });
   const isSending = context.dryRun !== true;
-  // The first N keys of a replay are among the first N distinct ones, which an earlier run loaded.
+  // Every replay has the same order, so if an earlier run loaded N keys, skip the first N.
   let skipped = isSending ? (await loadedSoFar(context, job)).keys : Number.POSITIVE_INFINITY;
   for await (const batch of replay.batches()) {
     const keys = batch.slice(skipped);

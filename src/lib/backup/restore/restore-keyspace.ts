@@ -39,9 +39,9 @@ export interface KeyspaceRestoreOptions
     Pick<Wanted, 'preferredClusterId'>,
     Pick<ReplayOptions, 'seenBytesMax'>,
     Pick<RestoreOptions, 'target' | 'skipIfRestored' | 'dryRun'> {
-  /** Its name in the backup. */
+  /** The keyspace's name in the backup. */
   readonly keyspace: string;
-  /** Its name in the cluster. By default the same. */
+  /** The keyspace's name in the cluster. Defaults to `keyspace`. */
   readonly as?: string | undefined;
   /** By default that of the backup. */
   readonly moment?: WantedMoment | undefined;

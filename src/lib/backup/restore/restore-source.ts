@@ -15,7 +15,7 @@ export interface Source {
 }
 
 export interface Choice extends Pick<Source, 'revision'> {
-  /** Of the backup. */
+  /** The name of the backup. */
   readonly name: string;
 }
 

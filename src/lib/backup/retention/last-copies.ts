@@ -6,7 +6,7 @@ import type { Manifest } from '../format/manifest.ts';
 import { chosenKeyspaces } from '../format/manifest-scope.ts';
 
 export class LastCopies {
-  /** By cluster and part: what the newest backup that knows of it says. */
+  /** Keyed by cluster and part (a keyspace or the native keys), for the backups added so far. */
   readonly #states = new Map<string, 'missing' | 'saved'>();
 
   /** Takes backups newest first. Returns why this one must stay, if it must. */

@@ -55,7 +55,7 @@ export class BackupWorld {
   readonly random: SeededRandom;
   readonly key: BackupKey | undefined;
   readonly store: MemoryStore;
-  /** It has 300 keys in three shards, which make about 20 chunks. */
+  /** The cluster starts with 300 keys in three shards, which make about 20 chunks. */
   readonly cluster: MemoryCluster;
   readonly notices: string[] = [];
 

@@ -12,12 +12,11 @@ export class ByteQueue {
     return this.#end - this.#start;
   }
 
-  /** The memory that it holds. */
   get capacity(): number {
     return this.#buffer.length;
   }
 
-  /** It reserves no room beyond `expectedLength`. */
+  /** The buffer grows beyond `expectedLength` only as far as the bytes need. */
   append(bytes: Uint8Array, expectedLength: number): void {
     if (this.#end + bytes.length > this.#buffer.length) {
       const { length } = this;

@@ -28,7 +28,7 @@ import { Stream } from './stream.ts';
 
 export interface ConnectionOptions {
   readonly clock: Clock;
-  /** It must set the stream's listener before it returns. */
+  /** The callback must set the stream's listener before it returns. */
   onStream(stream: Stream, connection: Connection): void;
 }
 
@@ -36,11 +36,11 @@ export interface ConnectionOptions {
 const STREAMS_MAX = 1024;
 /** A client that resets a stream this soon has not waited for a response. */
 const RAPID_RESET_MS = 50;
-/** Frames that were in flight when we reset their stream are ignored for this many streams. */
+/** How many reset streams are remembered, so that their frames still in flight are ignored. */
 const RECENT_RESETS_MAX = 128;
 /** The control frames that may wait for the socket, besides one for each stream. */
 const UNSENT_ACKS_MAX = 4096;
-/** Decoding this many bytes of headers takes as long as a frame. */
+/** The flood guard charges this many bytes of headers like one frame, which takes as long. */
 const HEADER_BYTES_PER_COST = 8 * 1024;
 /** How long a client may take to read the rest and to close its side. */
 const LINGER_MS = { graceful: 5000, abrupt: 1000 } as const;
@@ -309,7 +309,7 @@ export class Connection {
     this.#remove(id);
   }
 
-  /** The sender has reset a stream on which the client still sends. */
+  /** If the client was still sending, the sender has added a RST_STREAM to the last frame. */
   #onComplete(id: number): void {
     if (this.#streams.get(id)?.isHalfClosed === false) this.#removeReset(id);
     else this.#remove(id);
@@ -329,7 +329,7 @@ export class Connection {
     this.#sender.control(FRAME.goAway, 0, payload);
   }
 
-  /** Closes our side. Calling it again can shorten the wait for the client's. */
+  /** Closes our side, and waits `lingerMs` for the client's. A later call replaces that wait. */
   #end(lingerMs: number): void {
     this.#state = 'closed';
     this.#keepalive.stop();

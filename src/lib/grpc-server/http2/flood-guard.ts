@@ -1,5 +1,5 @@
-// Ends a connection whose frames cause work and carry no request. Such frames spend a credit, and
-// requests and responses earn it, because clients acknowledge those with pings and window updates.
+// Ends a connection that floods us with frames that carry no request. Such frames spend credit.
+// Requests and responses earn it, because clients follow them with pings and window updates.
 
 import { ConnectionError, ERROR } from './protocol.ts';
 
@@ -37,7 +37,7 @@ export class FloodGuard {
     this.#credit += REWARDS[event];
   }
 
-  /** Call it periodically. It refills a low credit, and keeps a client from saving up a flood. */
+  /** Moves the credit halfway to `CREDIT` on each tick, so a client cannot save up for a flood. */
   decay(): void {
     this.#credit = (this.#credit + CREDIT) / 2;
   }

@@ -4,7 +4,7 @@
 import { FRAME_HEADER_BYTES } from './protocol.ts';
 
 const SLAB_BYTES = 32 * 1024;
-/** A payload of this size is not copied. */
+/** A payload of at least this size is not copied. */
 const PART_BYTES_MIN = 4 * 1024;
 
 export interface FrameHeader {

@@ -14,7 +14,7 @@ export interface HeaderList {
   readonly bytes: number;
 }
 
-/** It limits the decoded size, which can be thousands of times that of the block. */
+/** Limits the decoded headers, which can be thousands of times as large as their block. */
 export const HEADER_LIST_BYTES_MAX = 64 * 1024;
 /** The default of the protocol, which we never change. */
 const TABLE_BYTES_MAX = 4096;
@@ -35,7 +35,7 @@ const STATIC_TABLE: readonly Field[] = `
   .split(/\s+/)
   .flatMap((entry) => [...new URLSearchParams(entry)]);
 
-/** One for each connection, whose blocks it must get in order. */
+/** Each connection needs its own decoder, which must get the header blocks in order. */
 export class HpackDecoder {
   /** The newest first. */
   readonly #table: Field[] = [];
@@ -151,7 +151,7 @@ export function encodeFields(fields: readonly Field[]): Buffer {
   return Buffer.from(encoded.join(''), 'latin1');
 }
 
-/** Starts a block, and tells a client that has limited its table that we use none. */
+/** A table size update to 0. It starts the next block after a client has limited its table. */
 export const NO_TABLE = Buffer.of(0b0010_0000);
 
 export function headersTooLarge(): ConnectionError {

@@ -10,7 +10,7 @@ export interface KeepaliveOptions {
   onTimeout(): void;
 }
 
-/** Two ticks pass before a ping, and two before its timeout. A stall of our own counts as one. */
+/** A ping follows two ticks, and times out after two more. A stalled event loop is one tick. */
 export const TICK_MS = 2500;
 const PING_TICKS = 2;
 const TIMEOUT_TICKS = 4;
@@ -18,7 +18,7 @@ const TIMEOUT_TICKS = 4;
 export class Keepalive {
   readonly #options: KeepaliveOptions;
   readonly #timer: Timer;
-  /** Since the last acknowledgement. */
+  /** The ticks since the last acknowledgement. */
   #ticks = 0;
   #pending: { readonly payload: Buffer; readonly onAck: (() => void) | undefined } | undefined;
 
@@ -29,7 +29,7 @@ export class Keepalive {
 
   /** Replaces the pending ping. `onAck` runs once the client has read all earlier frames. */
   ping(onAck?: () => void): void {
-    // A client that does not read cannot guess the time to the nanosecond.
+    // The payload is the exact time, so a client cannot acknowledge a ping without reading it.
     const payload = Buffer.alloc(8);
     payload.writeDoubleBE(this.#options.clock.now());
     this.#pending = { payload, onAck };

@@ -2,7 +2,7 @@
 
 /** A message of up to this size needs no round trip. It also bounds what a stream reads ahead. */
 export const WINDOW_BYTES = 4 * 1024 * 1024;
-/** Fewer bytes are not worth a frame. */
+/** A smaller increment is not worth a WINDOW_UPDATE frame. */
 const UPDATE_BYTES_MIN = WINDOW_BYTES / 4;
 
 export class ReceiveWindow {

@@ -2,11 +2,11 @@
 
 import type { Field, HeaderList } from './hpack.ts';
 
-/** By their names in lower case, with the pseudo-headers. Repeated ones are joined into a list. */
+/** Keyed by lower-case name, including pseudo-headers. Repeated values are joined with commas. */
 export type Headers = Readonly<Record<string, string | undefined>>;
 
 export interface Request {
-  /** Without `grpc-timeout`. Requests of a connection that have the same ones may share them. */
+  /** Excludes `grpc-timeout`, so that the requests of a connection can share one object. */
   readonly headers: Headers;
   readonly timeout: string | undefined;
   readonly headerBytes: number;
@@ -29,11 +29,11 @@ const LENGTH = /^\d{1,15}$/;
 
 /** The only header that differs between the calls of one method, for most clients. */
 const TIMEOUT = 'grpc-timeout';
-/** A client alternates between a few methods. */
+/** How many header lists are cached. A client usually alternates between a few methods. */
 const RECENT_MAX = 4;
 const RECENT_BYTES_MAX = 2048;
 
-/** One for each connection. It checks and converts a list of headers once, if that repeats. */
+/** Each connection has its own parser, which caches recent header lists to convert them once. */
 export class RequestParser {
   /** The newest first. */
   readonly #recent: { readonly fields: readonly Field[]; readonly headers: Headers }[] = [];

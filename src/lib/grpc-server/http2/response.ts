@@ -4,7 +4,7 @@ import { must } from '../../kernel/assert.ts';
 import type { FrameWriter } from './frame-writer.ts';
 import { PAYLOAD_BYTES_MAX } from './protocol.ts';
 
-/** Less does not count as progress, or a client could hold memory by reading single bytes. */
+/** Fewer bytes do not count as progress, or a client could hold memory by reading single bytes. */
 const PROGRESS_BYTES_MIN = PAYLOAD_BYTES_MAX;
 
 export interface ResponseOwner {
@@ -19,7 +19,7 @@ export class Response {
   headers: Uint8Array | undefined;
   /** The header block that ends the stream. */
   trailers: Uint8Array | undefined;
-  /** Its last frame was passed to the socket. */
+  /** Whether the last frame of the response was passed to the socket. */
   isComplete = false;
   /** The stream's send window minus the initial one, which the client can change at any time. */
   windowOffset = 0;

@@ -17,14 +17,14 @@ export interface SenderOptions {
   onComplete(streamId: number): void;
 }
 
-/** No more DATA frames join a write of this size. */
+/** Once a socket write has this size, no more DATA frames are added to it. */
 const WRITE_BYTES = 1024 * 1024;
 /** Only a tiny window makes a frame this small while more bytes wait. */
 const TINY_FRAME_BYTES = 1024;
 /** grpc-go sends this ping after most responses. Its acknowledgement waits for the next write. */
 const BANDWIDTH_PING = Buffer.of(2, 4, 16, 16, 9, 14, 7, 7);
 const PING_ACK_MS_MAX = 20;
-/** Shared, because each flush takes all that it has written. */
+/** All connections share one writer, which is safe because each flush empties it synchronously. */
 const WRITER = new FrameWriter();
 
 export class Sender {
@@ -130,7 +130,7 @@ export class Sender {
     const mustQueue = this.#waiting.size > 0;
     for (const response of this.#woken)
       if (!this.#waiting.has(response)) this.#advance(response, mustQueue ? 0 : this.#roomBytes());
-    // A cleared Set would keep its responses from minor GCs (`kernel/in-flight.ts`).
+    // With `clear()`, minor GCs could not free the responses (`kernel/in-flight.ts`).
     this.#woken = new Set();
     for (const response of this.#waiting) {
       if (this.#roomBytes() === 0) break;

@@ -40,7 +40,7 @@ export class Stream {
   /** The client has sent END_STREAM. */
   isHalfClosed = false;
   readonly #options: StreamOptions;
-  /** What `content-length` has announced and has not arrived yet. NaN without that header. */
+  /** The bytes that `content-length` announced and that are still to come. NaN without it. */
   #missingBytes: number;
   #state: 'open' | 'ending' | 'closed' = 'open';
 
@@ -98,7 +98,7 @@ export class Stream {
     this.#options.sendReset(this.id, code);
   }
 
-  /** For the connection. Returns false if the bytes contradict `content-length`. */
+  /** The connection passes request bytes here. False if they contradict `content-length`. */
   receive(bytes: Uint8Array, isLast: boolean): boolean {
     this.#missingBytes -= bytes.length;
     if (this.#missingBytes < 0 || (isLast && this.#missingBytes > 0)) return false;
@@ -107,14 +107,14 @@ export class Stream {
     return true;
   }
 
-  /** For the sender, after a write with frames of this stream. */
+  /** The sender calls this after a socket write with frames of this stream has finished. */
   onWritten(): void {
     const bytes = this.response.takeReport();
     if (bytes !== undefined) this.listener.onSent(bytes);
     if (this.response.isComplete) this.close(true);
   }
 
-  /** For the connection. Idempotent. */
+  /** Drops what is unsent and notifies the listener, but sends no frame. Idempotent. */
   close(isComplete: boolean): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';

@@ -9,7 +9,7 @@ export type Mark = 'culprit' | 'newer' | 'stuck' | 'open' | 'source' | 'none';
 export interface ShownOperation {
   readonly operation: Operation;
   readonly mark: Mark;
-  /** Its position, from 1, among the last operations of the longest valid order. */
+  /** The operation's position, from 1, among the last operations of the longest valid order. */
   readonly place: number | undefined;
 }
 

@@ -21,7 +21,7 @@ export interface AcceptOptions<Received, Sent> {
     readonly response: Pick<MessageCodec<Sent, unknown>, 'encodeWithHeader'>;
     readonly isResponseStream: boolean;
   };
-  /** Also after decompression. */
+  /** Limits a message both before and after decompression. */
   readonly messageBytesMax: number;
   /** Receives the server's end of the stream, and returns its event handlers. */
   accept(link: Link<Sent>): LinkEvents<Received>;
@@ -29,7 +29,7 @@ export interface AcceptOptions<Received, Sent> {
 
 /** The link signals backpressure at this many unsent bytes, as a socket does. */
 const UNSENT_BYTES_MAX = 64 * 1024;
-/** The limiter gets no more at once, so that the rest waits under flow control. */
+/** The limiter gets at most this much at once, so that the rest waits under flow control. */
 const CHUNK_BYTES = 64 * 1024;
 const LAST_READ_MS = 1000;
 /** The first byte of a message's prefix. */
@@ -48,7 +48,7 @@ class AcceptedCall<Received, Sent> {
   readonly #options: AcceptOptions<Received, Sent>;
   readonly #close = new OneClose((error) => this.#events.onClose(error));
   readonly #events: LinkEvents<Received>;
-  /** With an intake, the bytes of the call pass a limiter on their way to `#messages`. */
+  /** If the receiver has an `intake`, request bytes pass this limiter before `#messages`. */
   readonly #limiter: MessageLimiter | undefined;
   readonly #messages: MessageQueue;
   #memory: HeldMemory | undefined;
@@ -177,7 +177,7 @@ class AcceptedCall<Received, Sent> {
     if (!this.#close.soon(error)) return;
     const status = toCallStatus(error);
     this.#call.end({ ...status, code: code ?? status.code });
-    // The receiver no longer counts the responses that the status waits behind.
+    // The status may wait behind unread responses, whose memory the receiver no longer counts.
     this.#call.resetAfter(LAST_READ_MS, ERROR.internal);
   }
 

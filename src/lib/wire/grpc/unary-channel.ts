@@ -56,7 +56,7 @@ export class UnaryChannel {
   readonly #client: Client;
   readonly #clock: Clock;
 
-  /** It connects at the first call, and sends no pings, which many servers punish. */
+  /** The channel connects at the first call. It sends no pings, which many servers punish. */
   constructor({ address, secureContext, responseBytesMax }: ChannelTarget, clock: Clock) {
     this.#clock = clock;
     const options = {

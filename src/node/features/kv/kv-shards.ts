@@ -58,7 +58,7 @@ export class KvShards extends ShardAccess<KvMachine> {
   }
 }
 
-/** It is final, because a retry until the deadline would replace the explanation by a timeout. */
+/** The error forbids retries, which would end in a timeout that hides the explanation. */
 export function closedError(phase: ShardPhase['phase']): MatrixError {
   const text =
     phase === 'unwritten'

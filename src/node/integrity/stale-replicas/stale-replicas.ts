@@ -31,7 +31,7 @@ type Suspect = Pick<QuarantinedShard, 'meta' | 'replicaId'>;
 
 interface Proof {
   readonly meta: ShardMeta;
-  /** It comes from a replica, and not from a tombstone. */
+  /** Whether `meta` comes from a replica, and not from a tombstone. */
   readonly isLive: boolean;
 }
 

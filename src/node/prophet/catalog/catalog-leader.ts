@@ -43,7 +43,7 @@ export interface CatalogLeaderOptions {
 
 export class CatalogLeader {
   readonly #options: CatalogLeaderOptions;
-  /** The first call of this term. Stores report nothing before the cluster version is raised. */
+  /** When this term's first report or give-up came. No store reports before cluster version 16. */
   #startedAt: number | undefined;
   /** When a replica of each shard last reported a leader. */
   readonly #ledAt = new Map<ShardId, number>();
@@ -77,7 +77,7 @@ export class CatalogLeader {
       checkSplit(machine.state);
       await propose({ type: 'add-keyspace', name, storeIds: this.#choose(lostStoreIds) }, deadline);
     }
-    // What a split has left of an outdated range can look like the shard of this keyspace.
+    // After a split, the rest of an outdated route can look like the shard of this keyspace.
     const piece = next();
     const shard = piece && rangeContains(piece, start) ? heartbeats.meta(piece.id) : undefined;
     if (shard !== undefined) return { shard };
@@ -109,7 +109,7 @@ export class CatalogLeader {
     return {};
   }
 
-  /** A response confirms that the other replicas with a leader may serve. */
+  /** The response lets each reported replica with a leader serve, unless it is in `droppedIds`. */
   async report(
     { replicas }: protocol.ReportKeyspacesRequest,
     deadline: number,
@@ -144,8 +144,8 @@ export class CatalogLeader {
   }
 
   /**
-   * A shard that was split starts where its new neighbor ends. It keeps that start until the
-   * neighbor is persisted, so that Prophet never takes an unreported shard's key for free.
+   * A shard may become narrow only after Prophet has persisted the neighbor that ends at its start.
+   * Otherwise a neighbor that has not reported yet would look like a gap, and its name free.
    */
   #mayNarrow({ shardId, generation }: protocol.KeyspaceReplica): boolean {
     const { machine, routes } = this.#options;
@@ -160,7 +160,7 @@ export class CatalogLeader {
     return isPersisted || catalog.lastRevisionOf(name) !== undefined;
   }
 
-  /** Undefined for the last shard, and for what a split has left of an outdated range. */
+  /** Undefined for the last shard, and for the rest of an outdated route after a split. */
   #nameOf({ id, end }: ShardMeta): string | undefined {
     const shard = this.#options.heartbeats.meta(id);
     return shard !== undefined && equalBytes(shard.end, end) ? keyspaceOf(shard) : undefined;

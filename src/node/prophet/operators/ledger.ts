@@ -80,7 +80,7 @@ export class Ledger {
     return this.#leaders.get(storeId) ?? 0;
   }
 
-  /** It errs on the high side, because a new replica may be in its store's report already. */
+  /** The estimate may be too high, because a store's report may already include a new replica. */
   memoryBytes(storeId: StoreId): number {
     return this.#memory.get(storeId) ?? 0;
   }

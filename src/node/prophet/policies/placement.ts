@@ -150,7 +150,7 @@ export function isServing(store: StoreInfo): boolean {
   return store.state === 'serving' && store.liveness === 'up' && store.isReachable;
 }
 
-/** It can get the first replicas of a shard, even while it is down. */
+/** True if the store can get one of the first replicas of a shard, even while it is down. */
 export function isRegistered({ state, isReplaced }: StoreInfo): boolean {
   return state === 'serving' && !isReplaced;
 }

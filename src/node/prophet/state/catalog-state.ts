@@ -17,13 +17,13 @@ export interface DroppedShard {
   /** The name of its keyspace. */
   readonly name: string;
   readonly generation: number;
-  /** No client has seen a higher one. */
+  /** No client has seen a higher revision of the keyspace. */
   readonly revision: number;
 }
 
 export interface KeyspacePlacement {
   readonly name: string;
-  /** The first one starts the election. */
+  /** The replica on the first store starts the election. */
   readonly storeIds: readonly StoreId[];
 }
 

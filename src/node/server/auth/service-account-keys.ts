@@ -22,7 +22,7 @@ export class ServiceAccountKeys {
   #text = '';
   #keys: readonly SigningKey[] = [];
 
-  /** It has no keys until the first `reload`. */
+  /** No keys are loaded until the first `reload`. */
   constructor(options: ServiceAccountKeysOptions) {
     this.#options = options;
     const { keysFile, clock, log } = options;

@@ -18,7 +18,7 @@ export interface AdmittedCall {
   readonly account: Account;
   readonly limit: MessageLimit;
   readonly meter: Meter;
-  /** Converts any thrown value in the way of the call's API. */
+  /** Converts any thrown value to the status that the call's API uses for it. */
   explain(error: unknown): Failure;
 }
 

@@ -53,10 +53,10 @@ type Serve = (admitted: AdmittedCall, credential: Credential) => void;
 
 /** The health service polls, because the node does not notify it of changes. */
 const HEALTH_INTERVAL_MS = 1000;
-/** Older tools know only the second, which has the same messages. */
+/** Older tools know only v1alpha, which has the same messages. */
 const REFLECTION_SERVICES = [ServerReflection.typeName, 'grpc.reflection.v1alpha.ServerReflection'];
 
-/** Closing it reports NOT_SERVING, ends all watches, and waits for the calls in flight. */
+/** Closing the handle reports NOT_SERVING, ends all watches, and waits for the calls in flight. */
 export function addKvService(server: GrpcServer, options: KvServiceOptions): ServiceHandle {
   const { admin, access, clock, limits } = options;
   assertLimits(limits);
@@ -124,7 +124,7 @@ function addKvMethods(
   );
 }
 
-/** It lists the KV and health services. The peer protocol is internal. */
+/** Reflection lists only the KV and health services, because the peer protocol is internal. */
 function addReflection(server: GrpcServer, access: AccessControl): void {
   const { name, request: codec, response } = ServerReflection.methods.serverReflectionInfo;
   const requirement = 'authenticated';

@@ -18,7 +18,7 @@ export interface RequestReaderOptions extends Pick<AdmittedCall, 'account' | 'li
 
 export class RequestReader {
   readonly #options: RequestReaderOptions;
-  /** The buffer behind the last message, and its decompressed form. The method may retain them. */
+  /** The sizes of the last message's buffer and decompressed form. The handler may retain both. */
   #lastBufferBytes = 0;
   #decompressedBytes = 0;
   #allocation: Allocation | undefined;

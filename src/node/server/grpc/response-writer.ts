@@ -26,7 +26,7 @@ export class ResponseWriter {
     return this.#call.isOpen ? this.writeBytes(withPrefix(codec, response)) : 0;
   }
 
-  /** Like `write`, for any piece of a message. */
+  /** Like `write`, for bytes that are already encoded, which may be part of a message. */
   writeBytes(parts: readonly Uint8Array[]): number {
     const bytes = this.#call.write(parts);
     this.#account.queued(bytes);

@@ -9,7 +9,7 @@ import type { Allocation } from '../admission.ts';
 import { type AdmittedCall, failureOf } from './admitted-call.ts';
 import { checkPrefix, decompressRequest } from './message-limit.ts';
 
-/** It gets the allocation, and must release it. */
+/** The callback owns the allocation, and must release it. */
 type OnRequest = (request: Buffer, allocation: Allocation) => void;
 
 /** Calls `onRequest` after the client's half-close, or ends the call and counts its rejection. */
@@ -24,7 +24,7 @@ class SingleRequest {
   #allocation: Allocation | undefined;
   #countedBytes = 0;
   #prefix: Prefix | undefined;
-  /** The check against a raised limit. */
+  /** The pending check of a message that exceeds the default size limit. */
   #confirmation: Promise<void> | undefined;
 
   constructor(admitted: AdmittedCall, onRequest: OnRequest) {

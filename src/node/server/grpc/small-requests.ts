@@ -22,7 +22,7 @@ export interface SmallRequests<Request> {
   onEnd(): void;
 }
 
-/** It reads a request only when the previous response has left, so each turn does little work. */
+/** Reads the next request only after the last response has left, to bound the work at a time. */
 export function readSmallRequests<Request>(call: Call, handler: SmallRequests<Request>): void {
   const read = (): void => {
     try {
@@ -51,7 +51,7 @@ export function readSmallRequests<Request>(call: Call, handler: SmallRequests<Re
   read();
 }
 
-/** For a method that takes exactly one request. */
+/** Like `readSmallRequests`, for a method that takes exactly one request. */
 export function readSmallRequest<Request>(
   call: Call,
   { codec, onRequest }: Omit<SmallRequests<Request>, 'onEnd'>,

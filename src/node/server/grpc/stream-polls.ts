@@ -33,7 +33,7 @@ export class StreamPolls {
   readonly #options: StreamPollsOptions;
   /** One controller for each poll, because adding a listener to a shared signal takes O(n). */
   readonly #waiting = new Set<AbortController>();
-  /** It can lack a poll, because a client may use an id twice. */
+  /** A waiting poll can be missing here, because a client may use an id twice. */
   readonly #byId = new Map<number, AbortController>();
 
   constructor(options: StreamPollsOptions) {

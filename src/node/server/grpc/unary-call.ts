@@ -128,7 +128,7 @@ class Execution implements RunningCall {
     if (this.#hasEnded) return;
     this.#safetyNet?.cancel();
     const { call, isWrite } = this.#unary;
-    // A transaction of etcd is a write that also waits for memory.
+    // An etcd Txn is a write that also waits for memory. It is retried if it was not applied.
     const isLate =
       error instanceof MatrixError &&
       error.retry === 'later' &&

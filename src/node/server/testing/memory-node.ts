@@ -50,7 +50,7 @@ export interface MemoryNodeOptions {
   readonly admin?: MemoryAdmin;
   /** Defaults to no `--auth`. */
   readonly access?: AccessControl;
-  /** They apply only with `--auth`. */
+  /** These limits apply only with `--auth`. */
   readonly anonymousLimits?: AnonymousLimits;
   readonly policy?: MemoryPolicy;
   readonly snapshots?: ClusterSnapshotService;

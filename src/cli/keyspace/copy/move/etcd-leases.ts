@@ -1,4 +1,4 @@
-// The leases of an etcd that a live move fills. etcd cannot suspend them, so they are renewed.
+// Keeps renewing the leases in the target etcd of a live move, because etcd cannot pause them.
 
 import type { KeyspaceLease } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { type Clock, every, type Timer } from '../../../../lib/kernel/clock.ts';
@@ -9,7 +9,7 @@ const TICK_MS = 200;
 const RENEWALS_PER_TTL = 3;
 
 export class EtcdLeases implements Disposable {
-  /** In seconds. */
+  /** The TTL of each lease in seconds. */
   readonly ttls = new Map<bigint, number>();
   readonly #etcd: EtcdClient;
   readonly #timer: Timer;
@@ -44,7 +44,7 @@ export class EtcdLeases implements Disposable {
     for (const id of ids) this.ttls.delete(id);
   }
 
-  /** Fails with UNAVAILABLE if one has expired, so that the move copies its keys again. */
+  /** Fails with UNAVAILABLE if a lease has expired, so that the move copies its keys again. */
   async renewAll(): Promise<void> {
     if (await this.#etcd.renew([...this.ttls.keys()])) return;
     const text = `${this.#etcd.description} has ended a lease that was not renewed in time`;

@@ -1,5 +1,5 @@
-// An etcd as the target of a live move. Until it is complete, it has a marker key. That lets a
-// later run continue, and each transaction tests its revision, so no earlier run can still write.
+// An etcd as the target of a live move. A marker key exists until the move ends, so a later run
+// can resume it. Each transaction compares the marker's revision, which fences off earlier runs.
 
 import { batchesOf, sizeOf } from '../../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../../../lib/api/keyspace/keyspace-service.ts';
@@ -44,7 +44,7 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
   readonly #options: EtcdMoveOptions;
   readonly #leases: EtcdLeases;
   #marker = { createRevision: 0, modRevision: 0 };
-  /** The etcd's revision, unless somebody else has written. */
+  /** The revision that the etcd must have if only this move writes to it. */
   #revision = 0;
   #historyBytes = 0;
   #hasWarned = false;
@@ -70,7 +70,7 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
     const { revision: modRevision } = await this.#send([putOf({ key: MARKER, value })]);
     this.#marker = { createRevision: found?.createRevision ?? modRevision, modRevision };
     await this.#leases.load();
-    // An expiry before `load` has changed the revision, and has left no trace in the leases.
+    // Read after `load`, or a lease that expired before it would look like a client's write.
     this.#revision = await etcd.revision();
     // Fails before the writers are stopped if the user may not compact.
     await this.#compact();
@@ -110,7 +110,7 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
 
   async prepare(sourceRevision: number): Promise<number> {
     await this.#options.users.refresh();
-    // A holder counts on the whole TTL from its last renewal at the source.
+    // A lease holder expects a whole TTL after its last renewal at the source.
     await this.#leases.renewAll();
     await this.#compact();
     const { revision, keys } = await this.#options.etcd.summary();
@@ -128,7 +128,7 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
     this.#leases[Symbol.dispose]();
   }
 
-  /** etcd cannot change a TTL, which happens if a client uses the id of an ended lease again. */
+  /** Replaces a lease, because etcd cannot change a TTL. A reused lease id can have a new TTL. */
   async #grantAgain(lease: KeyspaceLease): Promise<void> {
     const all = await this.#options.etcd.keysOfLease(lease.id);
     const attach = async (id: bigint): Promise<void> => {
@@ -180,7 +180,7 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
     this.#historyBytes = 0;
   }
 
-  /** No call raises the revision of an etcd. */
+  /** The move can only warn about reused revisions, because etcd has no call that bumps them. */
   #warnAboutRevisions(sourceRevision: number): void {
     if (this.#hasWarned || this.#marker.createRevision > sourceRevision) return;
     this.#hasWarned = true;

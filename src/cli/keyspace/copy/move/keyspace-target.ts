@@ -19,7 +19,7 @@ export class KeyspaceTarget implements MoveTarget {
   readonly description: string;
   readonly leases = new Map<bigint, number>();
   readonly #load: Load;
-  /** It is sent again after a failure, because a keyspace accepts no gap. */
+  /** `begin` resends this amendment after a failure, because the sequence must have no gap. */
   #last: KeyspaceAmendment;
   #uncheckedBytes = 0;
 

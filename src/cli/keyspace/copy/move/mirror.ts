@@ -1,5 +1,5 @@
-// Keeps the target equal to the source, for as long as one watch lasts. Between its calls, the keys
-// that `reconcile` has visited are those of the source at `revision`.
+// Keeps the target equal to the source while one watch lasts. Invariant: between method calls, the
+// keys that `reconcile` has visited equal those of the source at `revision`.
 
 import { batchesOf, sizeOf } from '../../../../lib/api/keyspace/batches.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../../../lib/api/keyspace/keyspace-service.ts';
@@ -21,28 +21,28 @@ export interface MirrorOptions {
 /** What `reconcile` has done so far. */
 export interface Pass {
   readonly keys: number;
-  /** The keys that the target lacked, had in another version, or had too many. */
+  /** The number of keys that were missing, different or extra in the target. */
   readonly differences: number;
 }
 
-/** The changes that are collected before they are written. */
+/** Changes are buffered up to this size before they are written to the target. */
 const PENDING_BYTES_MAX = 4 * 1024 * 1024;
-/** For a lease that has ended before it was looked up. The deletes of its keys are yet to come. */
+/** The TTL for a lease that has already ended at the source. The watch will delete its keys. */
 const ENDED_TTL_SECONDS = 60;
 /** The target's leases may double, and grow by this many, before the ended ones are removed. */
 const SPARE_LEASES = 1000;
 
 export class Mirror {
-  /** The changes that it has applied. */
+  /** The number of changes applied to the target. */
   applied = 0;
-  /** How many revisions it was behind when it last began to catch up. */
+  /** How many revisions the target was behind when it last began to catch up. */
   lag = 0;
-  /** The last revision that was not the end of a lease. */
+  /** No applied client write is newer than this revision. Deletes by ended leases do not count. */
   writtenAt = 0;
   readonly #options: MirrorOptions;
   readonly #collectGarbage = collectBuffersEarly();
   #leasesMax = SPARE_LEASES;
-  /** While `syncLeases` runs, the leases that it may still end. */
+  /** While `syncLeases` runs: the target's leases that the source no longer lists. */
   #unlisted = new Set<bigint>();
 
   constructor(options: MirrorOptions) {
@@ -76,7 +76,7 @@ export class Mirror {
     else await this.#applyUpTo(await this.#options.source.revision());
   }
 
-  /** Catches up, also with the leases, which no watch reports. Describes the source after that. */
+  /** Catches up, and syncs the leases, which no watch reports. Returns the source's summary. */
   async syncLeases(): Promise<SourceSummary> {
     const { source, target } = this.#options;
     // etcd's list of leases is only as current as the member's last linearizable read.
@@ -84,7 +84,7 @@ export class Mirror {
     const listed = await source.leases();
     this.#unlisted = new Set(target.leases.keys());
     for (const { id } of listed) this.#unlisted.delete(id);
-    // The keys of the ended leases are deleted by this revision.
+    // At this revision, the source has already deleted the keys of the ended leases.
     const summary = await source.summary();
     await this.#applyUpTo(summary.revision);
     await target.setLeases([
@@ -96,7 +96,7 @@ export class Mirror {
     return summary;
   }
 
-  /** Whether a client has written since `revision`. It ends the mirror, and applies nothing. */
+  /** Whether a client wrote after `revision`. Call it last, because it discards the changes. */
   async hasLaterWrites(): Promise<boolean> {
     const { source, changes } = this.#options;
     for await (const some of changes.upTo(await source.revision()))

@@ -1,4 +1,4 @@
-// The user's side of a live move: its progress, and the line that says the writers have stopped.
+// Shows the progress of a live move, and reads the user's confirmation that the writers stopped.
 
 import { createInterface, type Interface } from 'node:readline';
 import { formatDuration } from '../../../../lib/kernel/quantity.ts';
@@ -33,7 +33,7 @@ export class MoveDialog implements MoveOptions, Disposable {
       this.#instruction = `To end the move, run \`mkv keyspace set ${keyspace} --read-only\` in the source's cluster`;
     else {
       this.#instruction = `To end the move, stop the writers, and then type "${CONFIRMATION}" and Enter`;
-      // A shell suspends a background job that reads its terminal, so the other cases do not.
+      // Only this case reads stdin, because a shell suspends a background job that does so.
       this.#lines = this.#listen();
     }
   }
@@ -54,7 +54,6 @@ export class MoveDialog implements MoveOptions, Disposable {
 
   readonly note = (text: string): void => (this.#shown?.progress ?? this.#terminal).note(text);
 
-  /** Idempotent. */
   stop(): void {
     process.off('SIGINT', this.#onInterrupt);
     this.#shown?.progress.stop();

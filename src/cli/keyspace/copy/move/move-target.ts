@@ -13,17 +13,17 @@ export interface MoveTarget {
   readonly description: string;
   /** The TTL of each lease in seconds. No lease expires before `open`. */
   readonly leases: ReadonlyMap<bigint, number>;
-  /** Precedes the other calls, and follows any failure. No earlier write takes effect after it. */
+  /** Call it first, and after any failure. No earlier write takes effect once it has returned. */
   begin(sourceRevision: number): Promise<void>;
-  /** In order. They may go beyond the span. The caller may delete the keys that it has got. */
+  /** Yields the keys in order, possibly beyond the span. The caller may delete yielded keys. */
   pages(span: Span): AsyncIterable<readonly KeyspaceKey[]>;
-  /** Compares what the target preserves of a key. */
+  /** Compares only the fields of a key that this target can preserve. */
   isSame(stored: KeyspaceKey, wanted: KeyspaceKey): boolean;
-  /** The keys must differ, and their leases exist. It deletes those with version 0. */
+  /** The keys must be distinct, and their leases must exist. Version 0 deletes a key. */
   write(keys: readonly KeyspaceKey[]): Promise<void>;
   /** Grants leases, or changes their TTLs. A TTL of 0 ends a lease, which must have no keys. */
   setLeases(leases: readonly KeyspaceLease[]): Promise<void>;
-  /** Precedes `open`, and can be repeated. Returns the number of keys. */
+  /** Prepares the target for `open`, and may be repeated. Returns the target's number of keys. */
   prepare(sourceRevision: number): Promise<number>;
   open(): Promise<void>;
 }

@@ -35,7 +35,7 @@ export async function moveToEtcd(copy: LiveCopy): Promise<CopyResult> {
   await warnIfEtcdAllowsLess(copy, requestLimitsOf(status));
   using source = await copy.connect();
   const start = await source.summary();
-  // A wrong address fails here, whereas the move would wait for it.
+  // A wrong address must fail now, because the move would retry it forever.
   await copy.etcd.revision();
   const users = usersForEtcd(copy);
   await users.refresh();

@@ -15,9 +15,9 @@ export type Stage = 'Copying' | 'Comparing' | 'Following';
 
 /** How a move learns that the writers have stopped, unless its source is read-only. */
 export interface Writers {
-  /** The user has said so. The move resets it if they still write, and after a failure. */
+  /** Set when the user confirms it. The move resets it after a further write or a failure. */
   areStopped: boolean;
-  /** A pause of this length counts as their end. */
+  /** After this long without a write, the writers count as stopped. */
   readonly quietMs: number;
 }
 
@@ -33,7 +33,7 @@ export interface Move extends MoveOptions {
   readonly clock: Clock;
   /** Called for each attempt, so that it can choose another node. */
   readonly connect: () => Promise<EtcdClient>;
-  /** The source, as the caller has found it. */
+  /** The state of the source before the move began. */
   readonly start: SourceSummary;
   readonly target: MoveTarget;
 }
@@ -65,7 +65,7 @@ export async function runMove(move: Move): Promise<MoveResult> {
     try {
       using source = await move.connect();
       const { origin, revision, keys } = await source.summary();
-      // Following it would replace the only good copy with whatever it has now.
+      // The source was restored or replaced, so following it would overwrite the only good copy.
       if (origin !== start.origin || revision < reached) throw sourceWentBack(source, reached);
       await target.begin(revision);
       using watch = await source.watch(revision + 1);
@@ -93,7 +93,7 @@ export async function runMove(move: Move): Promise<MoveResult> {
   }
 }
 
-/** A pass that finds no difference is the comparison. */
+/** Copies, then compares. A first pass that finds no difference counts as the comparison. */
 async function copyAndCompare(attempt: Attempt, total: number): Promise<void> {
   const { mirror, target, onStage } = attempt;
   let differences = 0;

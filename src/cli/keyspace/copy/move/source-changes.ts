@@ -6,7 +6,7 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { EtcdWatch } from '../etcd-client.ts';
 
 export class SourceChanges {
-  /** All changes up to it have been returned. */
+  /** `upTo` has yielded all changes up to this revision. */
   revision: number;
   readonly #watch: EtcdWatch;
   /** The rest of the last response. */
@@ -14,7 +14,7 @@ export class SourceChanges {
   #isFragment = false;
   #lastReceived: number;
 
-  /** The watch starts after the revision. */
+  /** `watch` must start at `revision + 1`. */
   constructor(watch: EtcdWatch, revision: number) {
     this.#watch = watch;
     this.revision = revision;

@@ -33,7 +33,7 @@ export interface ClusterSnapshotCoordinatorOptions {
   readonly transport: Pick<Transport, 'call'>;
   readonly addressBook: AddressBook;
   readonly prophet: ProphetService;
-  /** Its id is NO_ID on a node without a store. */
+  /** `storeId` is NO_ID on a node without a store. */
   readonly store: { readonly storeId: StoreId };
   readonly participant: ClusterSnapshotParticipant;
 }

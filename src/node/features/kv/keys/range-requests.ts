@@ -63,7 +63,7 @@ export interface PageSource {
   readonly isStrict?: boolean;
 }
 
-/** Its calls bypass the limit on requests in flight. */
+/** The calls that this class sends to shards bypass the router's limit on requests in flight. */
 export class RangeRequests {
   readonly #options: RangeRequestsOptions;
   readonly #limits: RangeLimits;

@@ -9,7 +9,7 @@ import type { ChangeListener } from '../state/shard-values.ts';
 import { matcherOf, type Selection } from './selection.ts';
 
 interface Journal extends ChangeListener {
-  /** It has every change after this value of the version counter, oldest first. */
+  /** `changes` has every change after this value of the version counter, oldest first. */
   readonly since: number;
   readonly changes: { readonly key: string; readonly version: number }[];
 }

@@ -16,7 +16,7 @@ export interface HoldsOptions extends Pick<StoreContext, 'clock' | 'observer'> {
 
 export interface Hold {
   readonly owner: HoldOwner;
-  /** Its owner may narrow it. */
+  /** Whether the hold covers a key. The owner may replace this with a narrower test. */
   covers: (key: string) => boolean;
   isOver: boolean;
   /** Called when the hold ends. */

@@ -13,7 +13,7 @@ import { type Mark, SnapshotToken } from '../../../../lib/wire/gen/matrixkv/v1/r
 
 export interface ReadSnapshot extends KeyRange {
   readonly id: string;
-  /** They cover the range. */
+  /** Together, the parts cover the snapshot's range. */
   readonly parts: readonly ReadSnapshotPart[];
 }
 

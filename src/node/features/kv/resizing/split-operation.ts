@@ -26,7 +26,7 @@ export interface SplitLeader {
   readonly splitter: Splitter;
 }
 
-/** It needs no session, because repeating it has no further effect. */
+/** A split needs no session, because repeating it has no further effect. */
 export const SPLIT: ShardOperation<'split', SplitLeader, Pick<ShardSplit, 'key'>, SplitOutcome> = {
   name: 'split',
   keyOf: ({ key }) => key,

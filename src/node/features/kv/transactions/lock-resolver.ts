@@ -10,7 +10,7 @@ import { groupByShard, type TransactionContext } from './transaction-context.ts'
 /** The timeout of each command. The leaders that hold the records start over after a failure. */
 const COMMAND_MS = 5000;
 
-/** Its calls are idempotent, and fail with MatrixErrors. */
+/** All methods are idempotent, and fail with MatrixErrors. */
 export class LockResolver {
   readonly #context: TransactionContext;
 

@@ -1,12 +1,12 @@
-// The stamps of a node's prepares. A transaction gets all that it needs or none, because under
-// overload each would otherwise lock some shards, and then find no stamp for the others.
+// Reserves stamps for a node's prepares. A transaction gets all that it needs or none, or under
+// overload each would lock some shards, and then find no stamp for the others.
 
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { WriteSession } from '../../../../lib/kernel/write-session.ts';
 import { ROUTING_LIMITS } from '../../../core/routing/routing-limits.ts';
 import { AT_ONCE, visitAll } from '../../../core/routing/visit-all.ts';
 
-/** The last transaction may exceed it, so that one with many shards does not starve. */
+/** The last admitted transaction may exceed this, so that one with many shards does not starve. */
 const RESERVED_MAX = ROUTING_LIMITS.writesOutstanding - AT_ONCE;
 
 export class PrepareSession {
@@ -18,7 +18,7 @@ export class PrepareSession {
     this.session = session;
   }
 
-  /** Like `visitAll`, where each visit needs one stamp. Rejects with OVERLOADED before any. */
+  /** Like `visitAll`, with one stamp for each visit. Rejects with OVERLOADED before any visit. */
   async visitAll<Group>(
     groups: readonly Group[],
     prepare: (group: Group) => Promise<void>,

@@ -20,7 +20,7 @@ export interface MovedKey {
 
 const KEEPS_LEASE = 2;
 
-/** They end the command, so that a merge without keys is encoded as in version 7. */
+/** The keys end the command, so a merge without keys is encoded as in cluster version 7. */
 export function writeMovedKeys(writer: ByteWriter, keys: readonly MovedKey[]): void {
   for (const { key, value, version, isLeased, boundVersion, ttlMs } of keys) {
     writer.bytes(key).bytes(value).u64(version);

@@ -56,7 +56,7 @@ export const COMMITS: RecordKind<CommitRecord> = {
 };
 
 interface Held<Value> {
-  /** Its keys and values are views of `payload`, so it retains no log entry. */
+  /** The record's keys and values are views of `payload`, so they retain no log entry. */
   readonly value: Value;
   readonly payload: Uint8Array;
   isFlushed: boolean;

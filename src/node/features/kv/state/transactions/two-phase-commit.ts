@@ -69,7 +69,7 @@ export class TwoPhaseCommit {
     return { type: 'prepared', results, lastVersion: values.lastVersion };
   }
 
-  /** It needs no session: a late duplicate changes no key, and its lock times out. */
+  /** A range lock needs no session: a late duplicate changes no key, and its lock times out. */
   lockRanges(command: LockRangeCommand | LockRangesCommand): CommandResult {
     const { values, table, range: shard } = this.#options;
     const { type, transaction } = command;
