@@ -14,7 +14,7 @@ export interface RaftLimits {
   readonly messageBytesMax: number;
   /** Maximum number of unacknowledged, non-empty appends per follower. */
   readonly inflightMessagesMax: number;
-  /** Maximum size of the entries on their way to a follower, together with its backlog. */
+  /** Maximum size of a follower's in-flight entries plus its reported `Backlog`. */
   readonly inflightBytesMax: number;
   /** Maximum size of a leader's uncommitted and unapplied entries. Beyond it, Raft is busy. */
   readonly uncommittedBytesMax: number;
@@ -119,7 +119,7 @@ export class Core {
     return !this.isInstalling && !this.outbox.hasSnapshot;
   }
 
-  /** True if another replica would make a better leader, because this one could not serve. */
+  /** True if this replica could not serve as leader now: it is stopping or has a backlog. */
   get avoidsLeadership(): boolean {
     return this.isStopping || this.log.hasBacklog;
   }
@@ -152,7 +152,6 @@ export class Core {
     this.outbox.send(message);
   }
 
-  /** The common message fields, with the current term. */
   header(to: ReplicaId): { from: ReplicaId; to: ReplicaId; term: Term } {
     return { from: this.id, to, term: this.#term };
   }

@@ -18,13 +18,13 @@ export class Follower {
   readonly #core: Core;
   #leader: ReplicaId;
   #isHibernating = false;
-  /** Whether the last report to the leader had a backlog. */
+  /** Whether the last `FollowerReport` to the leader had a backlog. */
   #hasReportedBacklog = false;
   /** For how long this replica has postponed its campaign since the leader last made contact. */
   #postponedTicks = 0;
-  /** The index of the last acknowledgement, which need not be repeated before a heartbeat. */
+  /** The last acknowledged index. Until the next heartbeat, an empty append need not repeat it. */
   #acknowledged: number | undefined;
-  /** The entry of the last `learnCommitted`, until the log has it. */
+  /** The argument of the last `learnCommitted`, kept until the commit index reaches it. */
   #committed: EntryId | undefined;
 
   constructor(core: Core, leader: ReplicaId) {
@@ -73,7 +73,7 @@ export class Follower {
 
   tick(): Transition | undefined {
     if (!this.#core.timer.tick()) return undefined;
-    // The others get a head start. It is limited, because this replica may have the longest log.
+    // Let other replicas campaign first, but only briefly: this one may have the longest log.
     const { avoidsLeadership, options } = this.#core;
     if (avoidsLeadership && this.#postponedTicks < options.electionTicks / 2) {
       this.#postponedTicks += 1;
@@ -86,12 +86,12 @@ export class Follower {
     return undefined;
   }
 
-  /** The leader learns at once when a backlog begins or ends. */
+  /** True if a backlog has begun or ended since the last report, which the leader must learn. */
   hasWork(): boolean {
     return this.#leader !== NO_ID && this.#hasReportedBacklog !== this.#core.log.hasBacklog;
   }
 
-  /** Adds the report only now, so that it is as recent as possible. */
+  /** Adds the `FollowerReport` to the queued responses now, so that it is as recent as possible. */
   flush(): void {
     const { log, outbox, isStopping } = this.#core;
     if (this.hasWork()) this.#report(this.#leader);
@@ -107,7 +107,10 @@ export class Follower {
     this.#core.timer.lostLeader();
   }
 
-  /** An entry of the same term and a lower index precedes this one, so it is committed too. */
+  /**
+   * Commits up to `committed`, or to the end of a shorter log. An entry of the same term with a
+   * lower index precedes `committed` in the leader's log, so it is committed too.
+   */
   learnCommitted(committed: EntryId): void {
     const { log } = this.#core;
     const index = Math.min(committed.index, log.last.index);
@@ -132,7 +135,7 @@ export class Follower {
     this.#core.timer.leaderContacted();
   }
 
-  /** Sends a response that confirms nothing, for the sake of its `FollowerReport`. */
+  /** Sends a heartbeat response that confirms no read, only to carry a `FollowerReport`. */
   #report(to: ReplicaId): void {
     this.#hasReportedBacklog = this.#core.log.hasBacklog;
     this.#core.send({ ...this.#core.header(to), type: 'heartbeat-response', readSequence: 0 });
@@ -166,7 +169,7 @@ export class Follower {
 
   #heartbeat(message: HeartbeatRequest): void {
     const { log } = this.#core;
-    // A leader that has missed an acknowledgement asks again after a heartbeat.
+    // Acknowledge the next empty append: the leader sends one if it missed an acknowledgement.
     this.#acknowledged = undefined;
     // A correct leader never sends a commit index above what this follower has acknowledged.
     if (message.commit <= log.last.index) log.commitTo(message.commit);

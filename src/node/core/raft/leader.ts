@@ -29,10 +29,10 @@ export class Leader {
   #pendingConf: LogIndex;
   /** Commits of entries up to this index are broadcast immediately. */
   #eagerCommit: LogIndex;
-  /** Ticks since this leader's first commit, for which it has not applied that entry. */
+  /** Ticks for which this leader's first entry has been committed, but stuck in a backlog. */
   #recoveryTicks = 0;
   #isHeartbeatDue = false;
-  /** A whole interval has passed since the heartbeat became due. */
+  /** True if a due heartbeat has stayed unsent for a whole interval. */
   #isHeartbeatLate = false;
   #heartbeatTicks = 0;
   /** Ticks since the last quorum check. */
@@ -193,8 +193,8 @@ export class Leader {
   }
 
   /**
-   * A replica with a backlog wins an election if it has the longest log, but serves nothing until
-   * it has applied the backlog. It transfers the leadership to a follower that has none.
+   * Transfers the leadership to a follower without a backlog if this new leader has one. A replica
+   * with a backlog can win an election, but serves nothing until it has applied the backlog.
    */
   #yieldIfBehind(): void {
     const { log, term, options } = this.#core;
@@ -246,7 +246,6 @@ export class Leader {
     return undefined;
   }
 
-  /** Called when this replica stops being the leader. */
   resign(): void {
     this.#core.outbox.dropReads(this.#reads.drop());
     this.#core.readSequence = this.#reads.sequence;
@@ -268,7 +267,7 @@ export class Leader {
     if (stored <= before || log.term(stored) !== term) return;
     log.commitTo(stored);
     assert(log.term(log.commit) === term, 'A leader must commit an entry of its own term');
-    // While the urgent entry is uncommitted, broadcast every commit that leads up to it.
+    // Until `#eagerCommit` is committed, broadcast every commit that leads up to it.
     const isEager = before < this.#eagerCommit || this.#core.options.skipsCommitBroadcast !== true;
     if (isEager) this.replication.broadcastCommit(stored);
   }

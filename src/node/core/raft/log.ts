@@ -10,7 +10,7 @@ import type { Entry } from './messages.ts';
  * entries: its key and header, and its objects in the log and in the WAL's index.
  */
 const ENTRY_OVERHEAD_BYTES = 512;
-/** A larger entry also leaves a part of its slab unused, or needs a buffer of its own. */
+/** Caps the extra charge for a large entry, which wastes part of a slab or has its own buffer. */
 const BUFFER_OVERHEAD_BYTES_MAX = 448;
 
 export interface LogMarks {
@@ -37,7 +37,7 @@ export class Log {
   #entries: Entry[];
   #bytes: number;
   #unappliedBytes: number;
-  /** The entries up to this index were committed when the caller last took some to apply. */
+  /** The commit index at the last `takeCommitted`. Unapplied entries up to it are a backlog. */
   #due: LogIndex;
   #hasBacklog: boolean;
   #commit: LogIndex;
@@ -94,7 +94,7 @@ export class Log {
     return this.#unappliedBytes;
   }
 
-  /** True if the caller's last round of applying has left committed entries. */
+  /** True if applying lags: the caller's last round left committed entries unapplied. */
   get hasBacklog(): boolean {
     return this.#hasBacklog;
   }
@@ -235,9 +235,7 @@ export class Log {
     return entries;
   }
 
-  /**
-   * Makes `takeCommitted` return the entries after `index` again, because they were not applied.
-   */
+  /** Makes `takeCommitted` return the entries after `index` again, because they are unapplied. */
   redeliver(index: LogIndex): void {
     assert(
       this.#applied <= index && index <= this.#applying,
@@ -307,7 +305,6 @@ export class Log {
     return entries;
   }
 
-  /** Removes all entries after `last`. */
   #truncateAfter(last: LogIndex): void {
     assert(last >= this.#commit, 'A committed entry must never be replaced');
     const removed = this.#entries.splice(last - this.#truncated.index);

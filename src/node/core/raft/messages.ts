@@ -34,7 +34,6 @@ export interface SnapshotMeta {
   readonly conf: ConfState;
 }
 
-/** Fields common to all messages. */
 interface Header {
   readonly from: ReplicaId;
   readonly to: ReplicaId;
@@ -42,9 +41,9 @@ interface Header {
   readonly term: Term;
 }
 
-/** What a follower tells its leader with every response. Older releases send none of it. */
+/** A follower's status, sent with every response to its leader. Older releases omit it. */
 export interface FollowerReport {
-  /** Absent while the follower applies entries as fast as they commit. */
+  /** Set while the follower applies entries more slowly than they commit. */
   readonly backlog?: Backlog;
   /** The follower's node is shutting down. */
   readonly isStopping?: boolean;
@@ -116,7 +115,6 @@ export interface TimeoutNow extends Header {
   readonly type: 'timeout-now';
 }
 
-/** Messages that Raft sends. */
 export type SentMessage =
   | PreVoteRequest
   | PreVoteResponse

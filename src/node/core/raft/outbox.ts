@@ -39,7 +39,7 @@ export class Outbox {
     if (list.length < MESSAGES_MAX) list.push(message);
   }
 
-  /** Adds the report to the responses for a leader. */
+  /** Adds the report to every queued heartbeat response and append response. */
   addReport(report: FollowerReport): void {
     const add = (message: SentMessage): SentMessage =>
       message.type === 'heartbeat-response' || message.type === 'append-response'

@@ -3,7 +3,8 @@
 // - replicate: appends are pipelined, up to the in-flight limits;
 // - snapshot: the follower needs compacted entries, and replication pauses until it has a snapshot.
 //
-// A follower's backlog counts as in flight, which bounds its unapplied log (ADR 0004).
+// A follower's backlog (stored entries that it is slow to apply) counts as in flight, which bounds
+// its unapplied log (ADR 0004).
 
 import type { LogIndex } from '../../../lib/kernel/ids.ts';
 import { sizeOf } from './log.ts';
@@ -18,7 +19,7 @@ export interface InflightLimits {
 
 export interface ProgressStatus {
   readonly match: LogIndex;
-  /** A follower without a backlog applies its entries as soon as it learns of their commit. */
+  /** The reported applied index, or `match` for a follower that has no backlog. */
   readonly applied: LogIndex;
   readonly next: LogIndex;
   readonly state: ProgressState;
@@ -35,7 +36,7 @@ export interface ProgressStatus {
   readonly pendingSnapshot: LogIndex;
 }
 
-/** What the leader expects of a follower that is caught up. */
+/** The indexes that a follower must have reached to count as caught up. */
 export interface Expected {
   readonly match: LogIndex;
   readonly applied: LogIndex;
@@ -65,7 +66,7 @@ export class Progress {
   /** The ticks for which the follower still counts as active without another response. */
   #activeTicks = 0;
   #isUnreachable = false;
-  /** The ticks for which the follower is still told of each commit at once. */
+  /** For this many more ticks, the leader sends the follower each new commit index at once. */
   commitTicks = 0;
 
   constructor(next: LogIndex, limits: InflightLimits) {
@@ -162,7 +163,7 @@ export class Progress {
     this.commitTicks = Math.max(this.commitTicks - 1, 0);
   }
 
-  /** Called for every response. */
+  /** Stores the report that every response carries, and marks the follower as reachable. */
   reported(report: FollowerReport): void {
     this.#report = report;
     this.#isUnreachable = false;

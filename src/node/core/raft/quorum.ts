@@ -4,12 +4,10 @@ import type { ReplicaId } from '../../../lib/kernel/ids.ts';
 
 export type VoteResult = 'won' | 'lost' | 'pending';
 
-/** The size of a majority of `count` voters. */
 export function majority(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** The outcome of an election, given the votes received so far. */
 export function voteResult(
   voters: readonly ReplicaId[],
   votes: ReadonlyMap<ReplicaId, boolean>,

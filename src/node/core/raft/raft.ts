@@ -163,7 +163,7 @@ export class Raft {
     this.#changeRole(this.#role.tick());
   }
 
-  /** Makes a leader's next tick end its heartbeat interval, so that it can beat with others. */
+  /** Makes a leader's heartbeat due at its next tick, so that many groups send theirs together. */
   alignHeartbeat(): void {
     if (this.#role.role === 'leader') this.#role.alignHeartbeat();
   }
@@ -220,7 +220,10 @@ export class Raft {
     return sequence === undefined ? { type: 'not-ready' } : { type: 'accepted', sequence };
   }
 
-  /** The index for a read that the caller confirms itself, if this leader may serve reads. */
+  /**
+   * The read index for a caller that confirms the leadership itself. Undefined unless this replica
+   * is a leader that has committed an entry in its term.
+   */
   get readableCommit(): LogIndex | undefined {
     const isReady = this.#role.role === 'leader' && this.#role.isReadReady;
     return isReady ? this.#core.log.commit : undefined;
@@ -240,7 +243,7 @@ export class Raft {
     return this.#role.role === 'leader' && this.#role.transferee !== NO_ID;
   }
 
-  /** From now on the replica rejects transfers, and lets the others campaign first. */
+  /** Makes the replica decline leader transfers to it, and let other replicas campaign first. */
   prepareStop(): void {
     this.#core.isStopping = true;
   }
@@ -358,7 +361,7 @@ export class Raft {
     if (this.#role.role === 'follower') this.#role.learnCommitted(committed);
   }
 
-  /** True for a voter that follows a leader, and has applied what it was given. */
+  /** True for a voter that follows a known leader and has no backlog of entries to apply. */
   get isCurrentFollower(): boolean {
     const core = this.#core;
     const hasLeader = this.#role.role === 'follower' && this.#role.leader !== NO_ID;

@@ -65,9 +65,7 @@ export class Reads {
     this.#acks.set(id, Math.max(this.#acks.get(id) ?? 0, sequence));
   }
 
-  /**
-   * Removes and returns the rounds that a quorum has confirmed. The leader confirms all of them.
-   */
+  /** Removes and returns the rounds that a quorum has confirmed. The leader counts toward each. */
   takeConfirmed(voters: readonly ReplicaId[], self: ReplicaId): ReadState[] {
     const confirmed = reachedByMajority(voters, (id) =>
       id === self ? this.#sequence : (this.#acks.get(id) ?? 0),

@@ -20,8 +20,8 @@ export class Replication {
   /** The commit index that followers must learn, even if that takes an empty append. */
   #commitToSend: LogIndex = 0;
   /**
-   * The leader's applied index at the start of the current half of an election timeout, and of the
-   * previous one. A backlog is measured in time, because one entry can take seconds to apply.
+   * The leader's applied index, sampled every half election timeout. A follower that has not
+   * applied `previous` lags. Lag is measured in time, because one entry can take seconds to apply.
    */
   #appliedMarks: { readonly current: LogIndex; readonly previous: LogIndex };
   #markTicks = 0;
@@ -32,7 +32,6 @@ export class Replication {
     this.syncMembers();
   }
 
-  /** Starts tracking added members and stops tracking removed ones. */
   syncMembers(): void {
     const peers = this.#core.peers();
     for (const id of this.#followers.keys()) if (!peers.includes(id)) this.#followers.delete(id);
@@ -130,7 +129,7 @@ export class Replication {
     return false;
   }
 
-  /** A heartbeat that `isLate` is never skipped, because the next turn may be as slow. */
+  /** Skips followers in recent contact unless `isLate`, because the next turn may be as slow. */
   sendHeartbeats(
     message: { readonly readSequence: number; readonly maySleep?: boolean },
     isLate: boolean,
@@ -139,7 +138,7 @@ export class Replication {
     const maySkip = isOnlyContact && !isLate && this.#core.options.skipsCommitBroadcast === true;
     for (const id of this.#core.peers()) {
       const progress = this.#progressOf(id);
-      // An acknowledged append has done the work of a heartbeat.
+      // An acknowledged append has already proved contact, so this heartbeat is redundant.
       if (progress.takeIsInContact() && maySkip) continue;
       // A follower in the probe state may have restarted from an older disk, with different entries
       // below `match`. It must not commit those.

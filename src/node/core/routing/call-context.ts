@@ -8,22 +8,22 @@ export interface CallContext {
   /** An absolute time on the node's clock, in milliseconds. */
   readonly deadline: number;
   readonly signal?: AbortSignal;
-  /** An abort only prevents further attempts, so the call lasts as long as the leader's work. */
+  /** If set, an abort stops only further attempts, and the call waits for those in flight. */
   readonly awaitsAttempts?: boolean;
-  /** The call fails instead of retrying, also if its attempt is overdue or has no target. */
+  /** If set, the call fails instead of retrying, even if its attempt is slow or finds no target. */
   readonly isSingleAttempt?: boolean;
   /**
    * The caller's session, which lets it retry a write on another node. Defaults to this node's
    * session.
    */
   readonly session?: SessionStamp;
-  /** The memory for the result of a read. Without it the result is not counted. */
+  /** The memory budget for the result of a read. Without it, the result is not counted. */
   readonly budget?: ReadBudget | undefined;
   /** The size of the request's keys and values, if it is large. */
   readonly bytes?: number;
   /**
-   * What a call without a request slot does if its shard has no leader or its key has a stuck lock.
-   * Any other call waits while the node has capacity for that (`stalled-calls.ts`).
+   * Whether the call waits or fails if its shard has no leader or its key has a stuck lock. Set it
+   * for a call that holds no request slot. By default, a call waits within `StalledCalls` limits.
    */
   readonly whenStalled?: 'wait' | 'fail';
   /** This node's follower may serve the read, if the leader would not be faster (ADR 0069). */

@@ -18,7 +18,7 @@ export interface FanOut<Report> {
   readonly nodes: readonly MemberAddress[];
   readonly request: PeerQuestion;
   readonly deadline: number;
-  /** Undefined counts the node as unreachable. */
+  /** Extracts a node's report. If it returns undefined, the node counts as unreachable. */
   readonly read: (response: PeerResponse['response'], node: MemberAddress) => Report | undefined;
 }
 

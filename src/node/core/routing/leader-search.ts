@@ -59,7 +59,7 @@ const FOLLOWER_READ: LocalRead = { isFollowerRead: true };
 const STALE_READ: LocalRead = { isStaleRead: true };
 const NO_READS: readonly LocalRead[] = [];
 const NO_STORES: ReadonlySet<StoreId> = new Set();
-/** The caller has the same deadline, and must get the reason for a timeout before it. */
+/** An overloaded call fails this early, so that a caller with the same deadline learns why. */
 const RESPONSE_MS = 100;
 
 export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result> {
@@ -75,20 +75,20 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
    * The store that reported new shards. It probably leads them, because a split keeps the leader.
    */
   #hintSource: StoreId = NO_ID;
-  /** Each kind of local read is tried once. */
+  /** The kinds of local read that have failed. Each kind is tried only once. */
   #failedReads: readonly LocalRead[] = NO_READS;
   /** The number of attempts since the last backoff. */
   #attempts = 0;
   /** The highest generation that an attempt has addressed. */
   #generation = 0;
-  /** Set while the call is one of the node's stalled calls. */
+  /** Set while the call is counted in `StalledCalls`. */
   #stalled: StalledCall | undefined;
-  /** Ends the call at its next wait. */
+  /** If set, the next `wait` ends the call with this error. */
   #failure: MatrixError | undefined;
   #isOver = false;
   /** True if the last store that rejected the request knew no leader. */
   #isLeaderless = false;
-  /** A store that may lead has not responded yet, whatever the others have said since. */
+  /** The timeout of a store that may lead. The final error cites it instead of later rejections. */
   #silence: MatrixError | undefined;
 
   constructor(context: RoutingContext, call: ShardCall<Request, Result>, request: CallContext) {
@@ -151,7 +151,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { finder, suspects, limits } = this.#context;
     const { code, hint } = error;
     if (read !== undefined && code !== 'OVERLOADED') {
-      // An overdue read waits in its queue. A second one at the leader would only add load.
+      // A slow local read is still queued here. Sending it to the leader too would only add load.
       if (code !== 'TIMEOUT') this.#failedReads = [...this.#failedReads, read];
       return false;
     }
@@ -203,7 +203,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { lastError } = retry;
     const { code, hint, retryAfterMs = 0 } = lastError ?? {};
     const isOverloaded = code === 'OVERLOADED';
-    // The leader has found that the call cannot finish in time.
+    // Give up if the leader's retry advice reaches past the deadline.
     if (lastError?.code === 'OVERLOADED' && clock.now() + retryAfterMs >= this.request.deadline)
       retry.end(lastError);
     // Try the store's hint first, because the wrong route may have come from Prophet.
@@ -246,7 +246,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     return clock.now() - this.#startedAt >= limits.stalledAfterMs;
   }
 
-  /** Counts the call as stalled, or makes it fail. `shardId` is given if the whole shard is. */
+  /** Counts the call as stalled, or makes it fail. `shardId` is set if the whole shard stalls. */
   #stall(shardId: ShardId | undefined, cause: MatrixError): void {
     const { whenStalled, bytes = 0 } = this.request;
     const { stalled } = this.#context;
@@ -262,7 +262,10 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     }
   }
 
-  /** After a merge, another attempt may still be applied, so this rejection is not final. */
+  /**
+   * Retries a range-dependent rejection from an older generation. It is not final, because an
+   * attempt that addressed the merged shard may still be applied.
+   */
   #checkCurrent(result: Result, { id, epoch }: ShardMeta): Result {
     if (epoch.generation === this.#generation || !this.#call.operation.dependsOnRange?.(result))
       return result;
@@ -302,7 +305,10 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     return addressBook.isLost(addressBook.addressOf(storeId));
   }
 
-  /** A leader transfer ends sooner than an attempt at a lost store would time out. */
+  /**
+   * True if the search should wait for a new leader instead of trying a disconnected store, because
+   * a leader transfer ends sooner than that attempt would time out.
+   */
   #awaitsElection(): boolean {
     const { clock, limits } = this.#context;
     const isEarly = clock.now() - this.#startedAt < limits.attemptTimeoutMs;
@@ -356,7 +362,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     return result;
   }
 
-  /** A cancellation that is lost only leaves the leader with needless work. */
+  /** Sends a call, and a cancellation on abort. A lost cancellation only wastes leader work. */
   #sendCancellable(
     send: (request: ShardRequestInit, options: CallOptions) => Promise<PeerResponse>,
     {

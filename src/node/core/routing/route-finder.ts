@@ -30,7 +30,7 @@ export class RouteFinder {
   readonly #options: RouteFinderOptions;
   /** The Prophet lookup in flight. Never rejects. */
   #lookup: Promise<void> | undefined;
-  /** Apart from the lookups, which calls on absent keyspaces can keep in flight forever. */
+  /** Refreshes do not share `#lookup`, because calls on absent keyspaces can keep it busy. */
   #isRefreshing = false;
   #prefetchedAt = Number.NEGATIVE_INFINITY;
 
@@ -141,7 +141,10 @@ export class RouteFinder {
     return { isFree };
   }
 
-  /** The route of a keyspace has 8 KiB, and each call on an absent one looks it up again. */
+  /**
+   * The number of routes to fetch. A lookup for a keyspace rarely prefetches, because each such
+   * route takes 8 KiB and every call on an absent keyspace repeats the lookup.
+   */
   #limitAt(key: Uint8Array): number {
     const { clock, limits } = this.#options;
     if (!isReserved(key)) return limits.routesPerLookup;

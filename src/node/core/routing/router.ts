@@ -88,14 +88,13 @@ export class Router implements PlaceService {
     this.session = this.openSession();
   }
 
-  /** A further session, whose slow writes make no shard keep the results of the others. */
+  /** Opens a separate session, whose slow writes do not make shards retain others' results. */
   openSession(): WriteSession {
     const { clock, random, limits } = this.#context;
     const { writesOutstanding: outstandingMax, sessionSpan: spanMax } = limits;
     return new WriteSession({ clock, random, outstandingMax, spanMax });
   }
 
-  /** The number of requests in progress. */
   get inFlight(): number {
     return this.#inFlight;
   }

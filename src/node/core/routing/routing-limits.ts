@@ -7,13 +7,12 @@ export interface RoutingLimits {
   readonly writesOutstanding: number;
   /** A session is replaced when its oldest unacknowledged write is this many writes behind. */
   readonly sessionSpan: number;
-  /** The capacity of the route cache. */
   readonly routes: number;
-  /** The number of routes that one Prophet lookup fetches. */
   readonly routesPerLookup: number;
   readonly lookupTimeoutMs: number;
   /**
-   * After this long without a response or progress, another store is tried too. Then it doubles.
+   * After this long without a response or progress, a second store is tried. The timeout doubles
+   * with each such attempt, up to `attemptTimeoutMsMax`.
    */
   readonly attemptTimeoutMs: number;
   readonly attemptTimeoutMsMax: number;

@@ -18,12 +18,12 @@ import type { IncomingCall } from '../transport/transport.ts';
 type Name = NonNullable<ShardRequest['operation']['case']>;
 type ValueOf<Oneof, Case> = Oneof extends { case: Case; value: infer Value } ? Value : never;
 
-/** Work that still waits for its turn is dropped once the caller has cancelled it. */
+/** A request that is still queued is dropped once its caller has cancelled it. */
 export type Cancellable = Pick<QueuedCall, 'signal'>;
 
 /** `Leader` is the object that runs the operation on the leader's node. */
 export interface Operation<Request, Result, Leader = unknown> {
-  /** Its field of `ShardRequest` in peer.proto. */
+  /** The operation's field in `ShardRequest` (peer.proto). */
   readonly name: Name;
   /** Any key in the target shard. */
   keyOf(request: Request): Uint8Array;
@@ -44,19 +44,19 @@ export interface Operation<Request, Result, Leader = unknown> {
   encodeResult(result: Result, request: Request): ShardResponseInit['result'];
   /** Undefined if the result belongs to another operation. */
   decodeResult(result: ShardResponse['result'], request: Request): Result | undefined;
-  /** For another node, it runs only once the response budget has memory for its result. */
+  /** If set, a forwarded request runs only once the response budget has memory for its result. */
   readonly isBudgeted?: boolean;
-  /** It may wait long for its turn at the leader, so a cancellation is sent there too. */
+  /** True if the request may queue for long at the leader, so a cancellation is forwarded too. */
   isCancellable?(request: Request): boolean;
-  /** True for a rejection that an attempt at a newer generation may not get. */
+  /** True if the result is a rejection that an attempt at a newer generation might not get. */
   dependsOnRange?(result: Result): boolean;
-  /** Every request adds to the log, even one for which `isWrite` is false. */
+  /** If set, every request counts as a write in the shard's load, even if `isWrite` is false. */
   readonly isLogged?: boolean;
-  /** How many writes a request stands for in the load of its shard, if it can be several. */
+  /** The number of writes that a request counts as in the shard's load. Defaults to 1. */
   countOf?(request: Request): number;
   /**
-   * Replaces `keyOf` in samples of the load: the keys that a split between them would make more
-   * expensive. Users see samples as shard boundaries and hot keys, so they must hold no secret.
+   * Replaces `keyOf` in load samples: the keys that the request uses together, which a split should
+   * not separate. Users see samples as shard boundaries and hot keys, so they must hold no secret.
    */
   keysOf?(request: Request): readonly [Uint8Array, ...Uint8Array[]];
 }

@@ -20,7 +20,7 @@ export class StalledCalls {
     this.#limits = limits;
   }
 
-  /** The last call may exceed the size. */
+  /** True at either limit. The last admitted call may take the total above `bytesMax`. */
   get isFull(): boolean {
     return this.#calls >= this.#limits.callsMax || this.#bytes >= this.#limits.bytesMax;
   }

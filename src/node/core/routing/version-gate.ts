@@ -38,14 +38,15 @@ export class VersionGate<Feature extends string> {
   }
 
   /**
-   * False proves nothing: the node may have a new disk, or have missed an upgrade. It learns the
-   * version from a peer's handshake, and so before any response of that peer.
+   * Whether this node has learned the feature's version. False does not prove an old cluster: the
+   * node may have a new disk or have missed an upgrade. It learns the version from a peer's
+   * handshake, which precedes any response of that peer.
    */
   has(feature: Feature): boolean {
     return this.#options.clusterVersion() >= this.#features[feature].version;
   }
 
-  /** Keeps the UNSUPPORTED of a peer that missed the upgrade from passing for an old cluster. */
+  /** Turns an outdated peer's UNSUPPORTED into UNAVAILABLE if the cluster has the feature. */
   errorOf(feature: Feature, error: unknown): unknown {
     if (!hasCode(error, 'UNSUPPORTED') || !this.has(feature)) return error;
     return new MatrixError('UNAVAILABLE', error.text, { outcome: 'not-applied', cause: error });
@@ -57,7 +58,7 @@ export class VersionGate<Feature extends string> {
     while (!this.has(feature) && clock.now() < untilMs) await sleep(clock, POLL_MS);
     if (this.has(feature)) return;
     const { subject, version } = this.#features[feature];
-    // A new disk starts at the first version, and UNSUPPORTED would end a running watch.
+    // Ask Prophet first: a new disk starts at the first version, and UNSUPPORTED ends a watch.
     if (!(await this.#isClusterBelow(version, deadline))) {
       const reason = `${subject} needs cluster version ${version}, which this node has not learned`;
       throw new MatrixError('UNAVAILABLE', reason, { outcome: 'not-applied' });
@@ -76,7 +77,7 @@ export class VersionGate<Feature extends string> {
     }
   }
 
-  /** Half of the time remains for the call itself, or for the explanation. */
+  /** The end of a wait that leaves at least half of the time for the call or for its error. */
   #partOf(deadline: number): number {
     const now = this.#options.clock.now();
     return now + Math.min(WAIT_MS, (deadline - now) / 2);

@@ -3,7 +3,7 @@
 /** Bounds the calls and session stamps that one request has in flight. */
 export const AT_ONCE = 64;
 
-/** After a failure, it rejects once no visit is running. */
+/** Visits the items in batches. After a failure, it rejects once the batch has settled. */
 export async function visitAll<Item>(
   items: readonly Item[],
   visit: (item: Item) => Promise<void>,

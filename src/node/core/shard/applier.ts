@@ -37,7 +37,10 @@ export interface ApplierOptions {
 }
 
 const NOTHING = [new Uint8Array(0)];
-/** Commands without steps can overrun a slice. Together they must not cause an election. */
+/**
+ * Limits the time of one `apply`. Commands without steps can overrun the slice, and many of them in
+ * a row would block the thread long enough to cause an election.
+ */
 const APPLY_MS_MAX = 100;
 
 export class Applier {
@@ -51,7 +54,7 @@ export class Applier {
   #applied: EntryId;
   #isRemoved = false;
   #wantsFlush = false;
-  /** Set while the next entry is a merge: its result, until the store has admitted it. */
+  /** While the next entry is a merge: the merged shard, and then 'admitted' after `admitMerge`. */
   #merge: ShardMeta | 'admitted' | undefined;
   /** The remaining steps of the next entry, if a turn has applied a part of it. */
   #unfinished: Steps<readonly Uint8Array[]> | undefined;
@@ -91,12 +94,12 @@ export class Applier {
     return this.#isRemoved;
   }
 
-  /** The shard after the committed merge for which `apply` waits. */
+  /** The metadata that a committed merge will produce, while `apply` waits for `admitMerge`. */
   get pendingMerge(): ShardMeta | undefined {
     return this.#merge === 'admitted' ? undefined : this.#merge;
   }
 
-  /** The store holds nothing else in the range of the pending merge, and has reserved it. */
+  /** Lets the pending merge proceed, once the store has cleared and claimed its range. */
   admitMerge(): void {
     assert(this.pendingMerge !== undefined, 'Only a pending merge may be admitted');
     this.#merge = 'admitted';
@@ -117,7 +120,7 @@ export class Applier {
     return this.#wantsFlush || this.#meta.id === PROPHET_SHARD;
   }
 
-  /** An uninitialised replica learns its kind only from the metadata of its first snapshot. */
+  /** Loads the state machine. An uninitialised replica learns its kind from its first snapshot. */
   load(meta: ShardMeta, reader: StateReader): Promise<void> {
     const kind = this.#kindOf(meta);
     if (kind !== this.#kind) this.#machine = kind.create(meta.id, () => this.#meta);
@@ -149,7 +152,8 @@ export class Applier {
    * slice is over. The caller must check `applied` to see how far it got, and pass the rest again.
    */
   apply(entries: readonly Entry[], turn: Turn, slice?: Slice): void {
-    // Otherwise every turn of a busy shard could end within an entry, and none could flush.
+    // Finish a partly applied entry alone. Otherwise every turn of a busy shard could end within an
+    // entry, and none could flush.
     const due = this.isWithinEntry ? entries.slice(0, 1) : entries;
     this.#batch.target = turn.batch;
     for (const entry of due) {
@@ -160,7 +164,7 @@ export class Applier {
       this.#applied = id;
       this.#proposals.settle(id, results);
       if (this.#isRemoved) return;
-      // The next entry could end the turn in a state that cannot be flushed.
+      // Stop for a due flush: the next entry could end the turn partly applied, which prevents it.
       if (isHashWanted(entry) || (this.#wantsFlush && this.#machine.appliesInSteps)) break;
       if (slice !== undefined && slice.spentMs >= APPLY_MS_MAX) break;
     }
@@ -301,7 +305,7 @@ export class Applier {
   }
 }
 
-/** The batch of the turn that runs a step, which may not be the turn that began the command. */
+/** Forwards to the current turn's batch, because the steps of a command can span several turns. */
 class CurrentBatch implements ApplyBatch {
   target: ApplyBatch | undefined;
 

@@ -2,7 +2,7 @@
 // a snapshot takes minutes, so under load the usual window would make each one need the next.
 //
 // The retention outlasts the stream, which times out during a long installation. It also ignores
-// whether the receiver is active, because Raft resets that flag at every election timeout.
+// whether the receiver is active, because a replica does not respond while it installs a snapshot.
 
 import type { LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { Raft } from '../raft/raft.ts';
@@ -30,7 +30,7 @@ export class CatchUpRetention {
     this.#byReceiver.set(receiver, retained);
   }
 
-  /** Ends retentions that are over, and returns the last index that the others allow to remove. */
+  /** Drops finished retentions, and returns the highest index that compaction may remove. */
   update({ isLogOver }: { readonly isLogOver: boolean }): LogIndex {
     let limit = Number.POSITIVE_INFINITY;
     if (this.isEmpty) return limit;

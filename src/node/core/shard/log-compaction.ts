@@ -26,7 +26,7 @@ export interface LogLimits extends RaftLimits {
 const KEEP_SHARE = 0.5;
 /** The hard limit, in windows. A follower that lags further gets a snapshot. */
 const HARD_SHARE = 4;
-/** During a bulk load, a shard keeps a log of this size, such as its splits. */
+/** During a bulk load, a log up to this size is not compacted, so entries such as splits stay. */
 const BULK_TAIL_BYTES = 16 * 1024;
 
 export interface CompactionInput {
@@ -62,7 +62,10 @@ export class LogCompactor {
     return this.isDue ? logBytes - this.#dueBytes : logBytes;
   }
 
-  /** A retained log has its own limit. Counting it would take the windows of all other logs. */
+  /**
+   * `bytes`, capped at one window while the log is retained for a snapshot's receiver. That log has
+   * its own limit, and counting all of it would shrink the windows of all other logs.
+   */
   get budgetedBytes(): number {
     const { bytes } = this;
     return this.#catchUps.isEmpty ? bytes : Math.min(bytes, this.#options.limits.logBytesMax);
@@ -92,7 +95,7 @@ export class LogCompactor {
     const { raft } = this.#options;
     if (this.bytes <= BULK_TAIL_BYTES) return;
     const { applied, progress } = raft.status();
-    // A follower that only looks inactive would otherwise need a snapshot at once.
+    // Inactive followers count too: one that is only slow would otherwise need a snapshot.
     const matches = [...(progress?.values() ?? [])].map(({ match }) => match);
     this.#schedule(Math.min(applied, ...matches, ...held));
   }

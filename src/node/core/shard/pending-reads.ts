@@ -44,7 +44,7 @@ export class PendingReads {
     this.#queued = [];
   }
 
-  /** Adds readers that were confirmed outside Raft, whose rounds start at 1. */
+  /** Adds readers that were confirmed outside Raft. They get round 0, which Raft never uses. */
   addConfirmed(index: LogIndex, waiters: Reader[]): void {
     this.#rounds.push({ sequence: 0, index, waiters });
   }

@@ -24,7 +24,7 @@ export interface Proposal {
   readonly waiter: Waiter<Uint8Array>;
   /** The command changes the shard itself, so its commit is broadcast immediately. */
   readonly isUrgent?: boolean;
-  /** Identifies all attempts of one write. While one is in the log, the others wait for it. */
+  /** Identifies all attempts of one write. A retry shares the result of an attempt in the log. */
   readonly callId?: string | undefined;
 }
 
@@ -76,7 +76,6 @@ export class Proposals {
     this.#options = options;
   }
 
-  /** The number of pending writers. */
   get size(): number {
     return this.#queue.length + this.#writersInLog;
   }
@@ -124,7 +123,7 @@ export class Proposals {
   /** Proposes one turn's worth of the queue in as few entries as possible, or rejects it. */
   proposeQueued(): void {
     if (!this.areQueued) return;
-    // The ticks are too rare, and a long turn delays them.
+    // Expire here too, because ticks are too infrequent and a long turn delays them.
     this.#expireQueue(this.#options.clock.now());
     if (this.#queue.length === 0) return;
     const queue = this.#takeForTurn();
@@ -273,7 +272,7 @@ export class Proposals {
   }
 }
 
-/** The uncommitted limit, plus the part of that limit that does not fit in one turn. */
+/** The queue's byte limit: the uncommitted limit, plus the part of it that exceeds one turn. */
 function queueBytesMax(limits: ProposalsOptions['limits']): number {
   const { uncommittedBytesMax, proposeBytesMax } = limits;
   return uncommittedBytesMax + Math.max(0, uncommittedBytesMax - proposeBytesMax);

@@ -67,7 +67,10 @@ const APPLY_SLICE_MS = 10;
 /** How long after its creation a replica may start an election early. */
 const EARLY_ELECTION_MS = 5000;
 const SAVE_STATE_MS = 5000;
-/** A follower asks for commits again after this time. The leader sends them for twice as long. */
+/**
+ * How long a follower relies on a request for immediate commits. The leader honours the request for
+ * twice as long (`SEND_COMMITS_TICKS`).
+ */
 const FOLLOW_COMMITS_MS = 3000;
 const SEND_COMMITS_TICKS = 120;
 
@@ -103,7 +106,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   #hasSeenLeader = false;
   #leaderSince: number;
   #applyMs = 0;
-  /** The leader of this term tells this follower of each commit at once. */
+  /** Until `until`, the leader of `term` sends this follower each new commit index at once. */
   #followed: { readonly term: number; readonly until: number } | undefined;
   /** The index of each outgoing snapshot, by receiver. Compaction retains the entries after it. */
   readonly #snapshotsSending = new Map<ReplicaId, LogIndex>();
@@ -214,8 +217,8 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   }
 
   /**
-   * Releases readers whose leadership a quorum has confirmed, once `index` is applied. Returns
-   * false if some must wait for a turn.
+   * Releases readers once `index` is applied. The caller must have confirmed `index` with a quorum.
+   * Returns false if some readers must wait for a turn.
    */
   readAt(index: LogIndex, readers: readonly Reader[]): boolean {
     const isApplied = index <= this.#applier.applied.index;
@@ -231,7 +234,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     return false;
   }
 
-  /** Takes a read index, which the leader may not have sent as its commit index yet. */
+  /** Commits up to a read index from the leader, which may be ahead of its last sent commit. */
   learnCommitted(committed: EntryId, { followsCommits }: { followsCommits: boolean }): void {
     if (this.#isReplacing) return;
     this.#raft.learnCommitted(committed);
@@ -244,7 +247,6 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     this.#raft.sendCommitsTo(followerId, SEND_COMMITS_TICKS);
   }
 
-  /** See `Applier.admitMerge`. */
   admitMerge(): void {
     this.#applier.admitMerge();
     this.#raft.pauseApply(false);
@@ -254,7 +256,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     return this.#raft.proposeConf(encodeConfChange(change));
   }
 
-  /** Proposes `StateMachine.leaderState`. Returns false if there is none, or on a follower. */
+  /** Proposes `StateMachine.leaderState`, if any. False unless this is a ready, unfrozen leader. */
   saveLeaderState(): boolean {
     if (!this.hasAppliedOwnTerm || this.isFrozen) return false;
     const bytes = this.machine.leaderState?.(this.term);
@@ -272,7 +274,6 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     return this.#raft.transferLeader(to);
   }
 
-  /** See `Raft.prepareStop`. */
   prepareStop(): void {
     this.#raft.prepareStop();
   }
@@ -313,7 +314,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     if (bytesMax !== undefined) this.#log.retainFor(to, { index, bytesMax });
   }
 
-  /** Still retains the log, because a snapshot from an earlier term may still be in flight. */
+  /** Fails a snapshot request. The log stays retained: an earlier snapshot may be in flight. */
   snapshotDeclined(to: ReplicaId): void {
     this.#raft.reportSnapshot(to, { ok: false });
   }
@@ -343,7 +344,6 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     this.#raft.broadcastHeartbeat();
   }
 
-  /** See `Raft.alignHeartbeat`. */
   alignHeartbeat(): void {
     this.#raft.alignHeartbeat();
   }
@@ -421,7 +421,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     if (handedOut > index && !this.#raft.hasSnapshot) this.#raft.redeliver(index);
     this.#raft.pauseApply(this.pendingMerge !== undefined);
     this.#compactIfBulkLoading();
-    // A change of the range forces a checkpoint.
+    // The generation is durable now, because every change of the range forces a checkpoint.
     this.#durableGeneration = this.meta.epoch.generation;
     for (const message of ready?.messagesAfterPersist ?? []) send(this.shardId, message);
     this.#reads.serve(this.#flushed.index, { isFlushed: this.isFlushed });
@@ -440,7 +440,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     const seen = this.#leaderSeen;
     if (seen.leader === leader && seen.term === term) return;
     this.#leaderSeen = { leader, term };
-    // Only its own campaign takes a replica into a new term in one of these roles.
+    // A candidate or leader in a new term must have started that election itself.
     if (seen.term !== term && (this.isCandidate || this.isLeader)) {
       this.#observer.metrics.count('matrixkv_raft_elections_total');
     }
@@ -627,7 +627,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     return this.#raft.role === 'leader';
   }
 
-  /** True in an election that this replica may win, after the pre-vote. */
+  /** True while this replica campaigns, after it has passed the pre-vote. */
   get isCandidate(): boolean {
     return this.#raft.role === 'candidate';
   }
@@ -668,7 +668,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     return this.#raft.unapplied().length > 0;
   }
 
-  /** The data of the unapplied entries and of the queue. It all precedes the next proposal. */
+  /** The data of the unapplied entries and queued commands, which precede the next proposal. */
   unappliedData(): readonly Uint8Array[] {
     const entries = this.#raft.unapplied().filter(({ kind }) => kind === 'normal');
     return [...entries.map(({ data }) => data), ...this.#proposals.queuedCommands];
@@ -724,7 +724,6 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     return this.#proposals.queuedBytes + unapplied + (this.machine.unflushedBytes ?? 0);
   }
 
-  /** A NOT_LEADER error, with a hint if the leader is known. */
   notLeader(): MatrixError {
     const text = `Replica ${this.replicaId} is not the leader of shard ${this.shardId}`;
     return new MatrixError('NOT_LEADER', text, { hint: this.#leaderHint() });

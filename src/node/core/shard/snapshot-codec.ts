@@ -19,7 +19,7 @@ export interface SnapshotHeader {
   readonly term: number;
   /** The approximate size of the keys and values. Older senders omit it. */
   readonly sizeBytes?: number;
-  /** The `memoryBytes` of the sender's state machine, if it has any. It needs `sizeBytes`. */
+  /** The `memoryBytes` of the sender's state machine, if any. Set it only with `sizeBytes`. */
   readonly memoryBytes?: number | undefined;
 }
 

@@ -1,6 +1,6 @@
 // Computes the result of a split. New shards are split off on the left, and the last part keeps the
 // parent's id. The result depends only on the shard and the plan. If the plan's only part has no
-// id, the shard releases those keys to no other (ADR 0072).
+// id, the parent gives up those keys and no shard takes them (ADR 0072).
 
 import { must } from '../../../lib/kernel/assert.ts';
 import { compareBytes } from '../../../lib/kernel/bytes.ts';
@@ -14,7 +14,6 @@ import type { SplitPlan } from './model/state-machine.ts';
  */
 export const FIRST_ENTRY: EntryId = { term: 5, index: 5 };
 
-/** Maximum number of new shards per split. */
 export const SPLIT_PARTS_MAX = 16;
 
 export interface SplitResult {
@@ -23,9 +22,7 @@ export interface SplitResult {
   readonly created: readonly ShardMeta[];
 }
 
-/**
- * Returns undefined if the plan does not match the shard's epoch or range. It is then a no-op.
- */
+/** Returns undefined if the plan does not match the shard's epoch or range. It is then a no-op. */
 export function splitShard(meta: ShardMeta, plan: SplitPlan): SplitResult | undefined {
   if (!fits(meta, plan)) return undefined;
   const generation = meta.epoch.generation + plan.parts.length;

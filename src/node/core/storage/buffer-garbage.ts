@@ -11,7 +11,7 @@ const LARGE_HEAP_BYTES = 1024 * MIB;
 const V8_WITH_GLOBAL_LIMIT = '14.';
 /** The allowed growth above the live buffers when memory is limited. */
 const GROWTH_BYTES_MAX = 20 * MIB;
-/** The same for a restore with plenty of memory. With 20 MiB, GCs took a third of its CPU time. */
+/** The allowed growth in a restore with ample memory. With 20 MiB, GCs took a third of the CPU. */
 const RESTORE_GROWTH_BYTES_MAX = 64 * MIB;
 /** Check after this many written bytes, which produce several times as much garbage. */
 const CHECK_INTERVAL_BYTES = MIB;
@@ -43,8 +43,8 @@ export function paceBufferCollection(v8Version: string): (writtenBytes: number) 
 }
 
 /**
- * The returned callback triggers early collections in the other case, for the data of a restore.
- * Its garbage would otherwise drive the node to a peak that depends on how long it runs.
+ * Like `paceBufferCollection`, but for the data of a restore, and only if the heap limit is large.
+ * That garbage would otherwise drive the node to a peak that depends on how long the restore runs.
  */
 export function paceRestoreCollection(v8Version: string): (restoredBytes: number) => void {
   if (!collectBuffersWithHeap(v8Version)) return () => {};

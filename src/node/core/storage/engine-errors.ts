@@ -8,7 +8,6 @@ import { CorruptionError } from '../../../lib/kernel/corruption.ts';
 import { messageOf, reasonOf, systemCodeOf } from '../../../lib/kernel/error-text.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 
-/** The error for a database that cannot be opened. */
 export function openFailure(directory: string, cause: unknown): MatrixError {
   if (cause instanceof MatrixError) return cause;
   const root = rootOf(cause);

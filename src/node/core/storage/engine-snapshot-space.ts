@@ -1,5 +1,5 @@
-// A reader must never cost writers their disk. Snapshots may therefore use only spare space, and
-// those that hold disk space expire before the store would reject new data (ADR 0012).
+// Expires engine snapshots when disk space runs short. Snapshots may use only spare space, so that
+// a reader never makes the store reject new data (ADR 0012).
 
 import type { Clock, Timer } from '../../../lib/kernel/clock.ts';
 import type { DiskSpace } from '../../../lib/kernel/cluster/disk-level.ts';
@@ -17,13 +17,13 @@ export interface EngineSnapshotSpaceOptions {
   readonly expire: () => Promise<void> | void;
 }
 
-/** More than a disk must free to leave the level `full`. */
+/** The margin exceeds the space that a disk must free to leave the level `full`. */
 const MARGIN_PERCENT = 3;
-/** What writers can add between two measurements. */
+/** The smallest margin covers what writers can add between two measurements. */
 const MARGIN_BYTES_MIN = 16 * 1024 * 1024;
 const POLL_MS = 200;
 
-/** The free space beyond a margin below the level `full`. */
+/** The bytes that can still be written before the disk is within a margin of the level `full`. */
 export function spareBytesOf({ capacityBytes, freeBytes }: DiskSpace, fullPercent: number): number {
   const percent = capacityBytes / 100;
   const marginBytes = Math.max(MARGIN_PERCENT * percent, MARGIN_BYTES_MIN);

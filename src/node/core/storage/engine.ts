@@ -87,7 +87,7 @@ export interface Engine {
   /** Reads one page of a range. A failure rejects, and is never reported as an empty page. */
   scan(options: ScanOptions): Promise<ScanPage>;
 
-  /** Frees the disk space of deleted keys in the range, unless it is a log that takes little. */
+  /** Frees the disk space of deleted keys in the range, unless `bytesMin` lets it skip the work. */
   compact(range: Compaction): Promise<void>;
 
   /** Disk statistics for metrics and heartbeats. */
@@ -105,7 +105,7 @@ export interface EngineStats {
   readonly filesAtLevel0: number;
   /** Bytes in memory and files, approximately. */
   readonly bytes: number;
-  /** LevelDB's table files, by level. This and the rest are absent in a stack without the layer. */
+  /** LevelDB's tables, by level. Each optional field is absent if the engine lacks its layer. */
   readonly levels?: readonly LevelStats[];
   readonly blobs?: { readonly bytes: number; readonly liveBytes: number };
   readonly walBytes?: number;

@@ -258,7 +258,6 @@ export function stagingRange(shardId: ShardId): KeyRange {
   return { start, end: prefixEnd(start) };
 }
 
-/** The staged snapshots of all shards. */
 export function stagingsRange(): KeyRange {
   return everything(STAGING);
 }
@@ -411,7 +410,7 @@ function prefixedRange(prefix: number, { start, end }: KeyRange): KeyRange {
   return { start: prefixed(prefix, start), end: last };
 }
 
-/** Two zeros can then end a name, and sort before every longer name. */
+/** Escapes zero bytes, so that two zeros can end a name and sort before every longer name. */
 function escapeZeros(name: Uint8Array): Uint8Array {
   return name.includes(0) ? mapKeyBytes(toMapKey(name).replaceAll('\0', '\0\xff')) : name;
 }

@@ -8,11 +8,8 @@ import type { Engine, WriteOperation } from './engine.ts';
 import { lossKey } from './keys.ts';
 
 export interface Loss {
-  /** A human-readable description. */
   readonly reason: string;
-  /**
-   * Replicas with lower ids may have existed here before the loss. NO_ID until the bound is known.
-   */
+  /** Replicas with lower ids may have existed here before the loss. NO_ID until Prophet sets it. */
   readonly before: ReplicaId;
 }
 

@@ -98,7 +98,7 @@ function* merge(
 
 function* copies(entries: Iterable<EngineEntry>): Generator<EngineEntry> {
   for (const { key, value } of entries) {
-    // A log entry never changes, and the Raft log that loads it would keep the copy for long.
+    // Share a log entry: it never changes, and the Raft log would retain a copy for a long time.
     const isShared = value === DELETED || isLogKey(key);
     yield { key: Buffer.from(key), value: isShared ? value : Buffer.from(value) };
   }

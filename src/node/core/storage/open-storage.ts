@@ -127,7 +127,10 @@ function spareSpaceOf(
   };
 }
 
-/** LevelDB checks its lock before it writes, so DISK_FULL means that no other process has it. */
+/**
+ * Trims the WAL and retries on DISK_FULL. That is safe: LevelDB takes its lock before it writes, so
+ * DISK_FULL proves that no other process has the directory.
+ */
 async function openLevel(options: LevelEngineOptions): Promise<LevelEngine> {
   try {
     return await LevelEngine.open(options);

@@ -25,7 +25,6 @@ export class SortedMap {
   #chunks: Chunk[] = [];
   #bytes = 0;
 
-  /** The total size of keys and values. */
   get bytes(): number {
     return this.#bytes;
   }

@@ -69,7 +69,7 @@ export class WriteBuffer {
     return this.#latestCount === 0 ? withoutOverwritten(this.#writes) : this.#indexed().values();
   }
 
-  /** The same in key order. Copy the map to keep it, because the next call updates it. */
+  /** The last write of each key, in key order. Copy it to keep it: the next call updates it. */
   sorted(): SortedMap {
     this.#sorted ??= new SortedMap();
     for (const operation of this.#writes.slice(this.#sortedCount)) {
@@ -89,7 +89,7 @@ export class WriteBuffer {
   }
 }
 
-/** Most keys are written once. Sorted hashes show that without a map entry for each of them. */
+/** Keeps the last write of each key. Sorted hashes find the rare repeats without a large map. */
 function withoutOverwritten(writes: readonly WriteOperation[]): WriteOperation[] {
   const hashes = new Int32Array(writes.map(({ key }) => hashOf(key)));
   const repeated = new Set<number | undefined>();

@@ -79,7 +79,7 @@ export class WriteCounterFile {
   async #write(): Promise<void> {
     this.#isWriting = true;
     while (this.#written < this.#wanted) {
-      // Pausing first costs a lone write no timer.
+      // Pause before the write instead of after it, so that a lone write needs no timer.
       const pauseMs = this.#writtenAt + PAUSE_MS - this.#clock.now();
       if (pauseMs > 0) await sleep(this.#clock, pauseMs);
       const count = this.#wanted;

@@ -97,8 +97,8 @@ async function clearStagings(options: BootOptions): Promise<void> {
 }
 
 /**
- * The snapshot of an unfinished installation is kept with its quarantined replica until that is
- * replaced. For Prophet's replica it is kept only while the node lacks the role to open it.
+ * True if a staged snapshot must be kept: its installation is unfinished, and its replica is
+ * quarantined or, for Prophet's group, stays closed because the node lacks that role.
  */
 function isUnfinishedInstall(
   { engine, quarantine, runsProphet }: BootOptions,

@@ -34,7 +34,7 @@ interface Hibernating {
   readonly replica: Replica;
   readonly isLeader: boolean;
   readonly leader: ReplicaId;
-  /** The stores it depends on: those of all followers for a leader, the leader's for a follower. */
+  /** The stores that the replica depends on: its followers' if it leads, or else its leader's. */
   readonly storeIds: readonly StoreId[];
   readonly description: LocalShard;
   confirmedAt: number;
@@ -127,7 +127,6 @@ export class Hibernation {
     else this.#wake(idle);
   }
 
-  /** Stops tracking a dropped replica. */
   forget(shardId: ShardId): void {
     const idle = this.#hibernating.get(shardId);
     if (idle !== undefined) this.#remove(idle);

@@ -1,4 +1,4 @@
-// Visits shards periodically, one at a time. A round that is still running skips the next one.
+// Runs a periodic job on shards, one at a time. A round is skipped while the previous one runs.
 
 import { every, type Timer } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
@@ -11,7 +11,7 @@ export interface LeaderJob<Shard>
   readonly everyMs: number;
   /** The shards of one round. */
   due(): readonly Shard[];
-  /** After a MatrixError, such as from a change of leader, the next round tries again. */
+  /** Handles one shard. After a MatrixError, such as NOT_LEADER, the next round tries again. */
   run(shard: Shard): Promise<void>;
 }
 

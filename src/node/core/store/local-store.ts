@@ -82,7 +82,7 @@ export interface LocalStore {
   /** The local replicas that are out of service until their groups replace them. */
   quarantined(): readonly QuarantinedShard[];
 
-  /** Creates the local replica of one of the cluster's initial shards. Idempotent. */
+  /** Creates the local replica of a shard that Prophet created, rather than a split. Idempotent. */
   createInitial(meta: ShardMeta): Promise<void>;
   /** Starts a step if the local replica is the leader and the epoch matches, or rejects it. */
   takeStep(
@@ -96,8 +96,8 @@ export interface LocalStore {
    */
   acceptProof(proof: ShardMeta): void;
   /**
-   * Takes a shard from one of its replicas, and deletes the local replicas that it supersedes.
-   * `lost` is another store's metadata of a shard whose quarantined replica has lost its own.
+   * Deletes the local replicas of shards that were merged into `successor`, whose metadata must
+   * come from a live replica. `lost` stands in for a quarantined replica's unreadable metadata.
    */
   acceptSuccessor(successor: ShardMeta, lost?: ShardMeta): void;
 }

@@ -84,7 +84,7 @@ export class RaftMessages {
     transmit({ shardId, toStoreId: to.storeId, from, to, shard, message, isKnown });
   }
 
-  /** A replica that the sender's Raft configuration does not list yet. */
+  /** Describes a replica that the local Raft configuration does not list yet. */
   #outsider(shardId: ShardId, replicaId: ReplicaId): ReplicaDescriptor | undefined {
     if (shardId === PROPHET_SHARD) return { replicaId, storeId: NO_ID, role: 'voter' };
     return this.#contacts.get(replicaId)?.from;
@@ -201,7 +201,7 @@ export class RaftMessages {
     }
   }
 
-  /** The parent has not split here yet. Keeps only the latest vote request of each sender. */
+  /** Keeps each sender's latest vote request for a shard whose parent has not split here yet. */
   #keepVote(envelope: Envelope): void {
     const { type } = envelope.message;
     if (type !== 'vote' && type !== 'pre-vote') return;

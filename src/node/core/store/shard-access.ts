@@ -30,7 +30,7 @@ export interface ShardAddress {
   readonly generation: number;
 }
 
-/** Only the node that a client has called sets these, for a read at its own replica. */
+/** Options for a read at the local replica. Only the node that the client called sets them. */
 export interface LocalRead {
   /** A follower may serve the read, after a read index (ADR 0069). */
   readonly isFollowerRead?: boolean | undefined;

@@ -1,5 +1,5 @@
-// How a feature takes part in a store: with its jobs on the leader, its caches and its pauses. The
-// store calls its services in the order of their registration (ADR 0059).
+// The hooks through which a feature joins a store, for example to run jobs on leaders, maintain
+// caches or pause proposals. The store calls services in the order of registration (ADR 0059).
 
 import type { Timer } from '../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../lib/kernel/errors.ts';
@@ -12,7 +12,7 @@ import type { WriteOperation } from '../storage/engine.ts';
 export interface ShardService<Machine extends StateMachine = StateMachine, Event = unknown> {
   /** The service gets the ticks and events of the shards of this kind. */
   readonly kind: ShardKind<Machine>;
-  /** The replicas are open. The store cancels the returned timers when it stops. */
+  /** Called once the replicas are open. The store cancels the returned timers when it stops. */
   start?(): readonly Timer[];
   /** Called for each replica that is awake, unless it installs a snapshot. */
   onTick?(replica: Replica<Machine>): void;
@@ -24,7 +24,7 @@ export interface ShardService<Machine extends StateMachine = StateMachine, Event
   onDropped?(shardId: ShardId): void;
   /** Reports completed writes to the engine, before any reader can see them. */
   onWritten?(operations: readonly WriteOperation[]): void;
-  /** The store loop is suspended. The service must release its engine snapshots. */
+  /** Called when a full disk suspends the store loop. The service must close engine snapshots. */
   onOutOfSpace?(): void;
   /** While true, the replica does not hibernate. */
   isBusy?(shardId: ShardId): boolean;

@@ -46,7 +46,7 @@ export interface StoreContext {
 
   /** The leader, members or range changed, or the replica was quarantined. Notifies Prophet. */
   shardChanged(shardId: ShardId): void;
-  /** A split created this shard locally, and its replica is open. */
+  /** A split or Prophet has created this shard, and its local replica is open. */
   shardCreated(shardId: ShardId): void;
   /** The local replica may have been removed. Triggers a check with its group. */
   maybeStale(shardId: ShardId): void;

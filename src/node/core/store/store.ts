@@ -85,7 +85,7 @@ export interface StoreOptions {
   readonly space?: SpaceAccount;
   /** The memory that all state machines may take. If omitted, it is unlimited. */
   readonly memoryAllowanceBytes?: number | undefined;
-  /** Reports the data of a bulk load that has left a log, and is now garbage. */
+  /** Reports the bytes that a bulk load has compacted from a log, which V8 can now collect. */
   readonly onBulkBytes?: ((bytes: number) => void) | undefined;
   readonly listener: StoreListener;
   /** Passes an envelope to the transport, which resolves the store's address. */
@@ -103,7 +103,7 @@ const RECLAIM_MS = 1000;
 const UNLIMITED: SpaceAccount = { check: () => 'free', charge: () => {} };
 /** The interval between early election attempts of newly started replicas. */
 const EARLY_ELECTION_TICKS = 6;
-/** With more awake replicas, simultaneous heartbeats would make one turn of three long. */
+/** Heartbeats are aligned up to this many awake replicas. More would make their turn too long. */
 const ALIGNED_REPLICAS_MAX = 256;
 
 export class Store implements LocalStore {
@@ -244,7 +244,6 @@ export class Store implements LocalStore {
     );
   }
 
-  /** Sets the store id that Prophet assigned. */
   identify(storeId: StoreId): void {
     this.#storeId = storeId;
   }
@@ -292,7 +291,6 @@ export class Store implements LocalStore {
     return this.#quarantine.all();
   }
 
-  /** True if the shard's local replica is corrupt and out of service. */
   isQuarantined(shardId: ShardId): boolean {
     return this.#quarantine.get(shardId) !== undefined;
   }
@@ -323,7 +321,7 @@ export class Store implements LocalStore {
     return this.#lifecycle.create(meta, local);
   }
 
-  /** For the replicas whose existence Prophet decides, and not their own group. */
+  /** Creates and deletes replicas on Prophet's decision instead of their own group's. */
   get lifecycle(): Pick<Lifecycle, 'joinProphet' | 'leaveProphet' | 'dropShard'> {
     return this.#lifecycle;
   }
@@ -347,7 +345,6 @@ export class Store implements LocalStore {
 
   // ---- disk space ------------------------------------------------------------------------------
 
-  /** Sets the usage level of the local disk. */
   diskIsAt(level: DiskLevel): void {
     this.admission.ownDisk(level);
     this.#reclaimer.spaceIsShort(rejectsWrites(level));
@@ -506,7 +503,6 @@ export class Store implements LocalStore {
     }
   }
 
-  /** Wires the components' callbacks. */
   #connect(engine: Engine): StoreContext {
     const { clock, observer, listener, kindOf } = this.#options;
     return {

@@ -65,7 +65,7 @@ const SUBMITTED_OPERATIONS_MAX = 4_000;
  * the next turn. The last replica may exceed both limits, up to its own.
  */
 const TURN_OPERATIONS_MAX = 100_000;
-/** The same for the time of the collect phase, in which the thread does nothing else. */
+/** Limits the time of the collect phase in the same way, because it blocks the thread. */
 const COLLECT_MS_MAX = 40;
 
 export class TurnLoop {

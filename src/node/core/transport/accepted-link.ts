@@ -110,7 +110,6 @@ export class AcceptedLink implements LinkEvents<ExchangeRequest> {
     this.#onClose(this);
   }
 
-  /** Resends this node's identity. */
   sendHello(): void {
     if (this.#peer !== undefined) this.#link.write({ hello: this.#context.handshake.hello(0) });
   }

@@ -46,7 +46,6 @@ export class ChunkQueue implements AsyncIterable<Uint8Array> {
     this.#flow.pause();
   }
 
-  /** Marks the snapshot as complete. */
   end(): void {
     this.#finish(undefined);
   }

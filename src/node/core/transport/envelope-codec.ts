@@ -75,14 +75,14 @@ export function fromWireEnvelope(wire: WireEnvelope): Envelope {
   };
 }
 
-/** The common prefix of reserved keys would add kilobytes to every message. */
+/** Strips the common prefix of reserved keys, which would add kilobytes to every message. */
 function toBound(bound: Uint8Array): Uint8Array {
   return isReserved(bound) ? bound.subarray(NATIVE_END.length) : bound;
 }
 
 function fromBound(bound: Uint8Array, isPrefixed: boolean): Uint8Array {
   if (!isPrefixed) return checkedBound(bound).slice();
-  // In Node's buffer pool, the records next to it would keep these 4 KiB until a full GC.
+  // Avoid Node's buffer pool, where neighbouring records would retain these 4 KiB until a full GC.
   const whole = new Uint8Array(NATIVE_END.length + bound.length);
   whole.set(NATIVE_END);
   whole.set(bound, NATIVE_END.length);

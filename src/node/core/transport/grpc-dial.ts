@@ -1,5 +1,5 @@
-// Dials the peer service over gRPC. It is imported on demand, because only a node of the first
-// release needs it, and grpc-js takes memory.
+// Dials the peer service over gRPC. This file is imported on demand, because grpc-js takes memory
+// and is needed only to reach a node of the first release.
 
 import {
   type ExchangeRequestInit,

@@ -31,7 +31,7 @@ import type { Acceptor, Wire } from './wire-port.ts';
 
 const OPERATE = { ...Operations.methods.operate, request: ENCODED_OPERATE_REQUEST };
 
-/** The largest value that can be configured, and its request. */
+/** Fits a request with the largest value that can be configured. */
 const USER_MESSAGE_BYTES_MAX = 9 * 1024 * 1024;
 
 export interface GrpcWireOptions {
@@ -39,7 +39,7 @@ export interface GrpcWireOptions {
   /** Registers further services on both ports: the public API. */
   readonly addServices?: (server: GrpcServer) => void;
   readonly security?: PeerSecurity | undefined;
-  /** Set with `--auth`. */
+  /** Tracks connections that have not authenticated yet. Set only with `--auth`. */
   readonly anonymous?: AnonymousConnections | undefined;
 }
 
@@ -138,7 +138,7 @@ export class GrpcWire implements Wire {
     }
     const rejection = this.#options.security?.peerRejection(socket);
     if (rejection !== undefined) call.end(toCallStatus(rejection, toUnauthenticatedStatus));
-    // Nothing would count the output, and no node compresses.
+    // No budget would count the decompressed bytes, and nodes never compress.
     else if (call.encoding !== undefined)
       reject(call, 'A stream between nodes cannot be compressed');
     else {

@@ -63,7 +63,7 @@ export interface Identity extends Start {
   /** The incarnation with which the process started. Defaults to `incarnation`. */
   readonly firstIncarnation?: number;
   readonly nonce?: Uint8Array;
-  /** The facts that are durable on this node. */
+  /** The cluster version and Prophet's membership, as they are durable on this node. */
   readonly facts?: ClusterFacts;
 }
 
@@ -191,9 +191,9 @@ export class Handshake {
   }
 
   /**
-   * Whether the process may act for its store. It may at the address that Prophet has for the
-   * store, and at another address once it has registered there. Until then it could be running on a
-   * copy while the original is still up.
+   * Whether the process may act for its store: it runs at the address that Prophet has for the
+   * store, or its incarnation has registered. Otherwise it could be running on a copy of the data
+   * directory while the original is still up. A store that Prophet has not listed is trusted.
    */
   isTrusted({ storeId, address, newestIncarnation }: Peer): boolean {
     const known = this.#registered.get(storeId);

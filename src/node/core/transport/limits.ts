@@ -1,9 +1,7 @@
 // The limits of the transport. Tests pass smaller values.
 
 export interface TransportLimits {
-  /**
-   * Bytes queued for one peer's control lane. Beyond it, envelopes are dropped and calls rejected.
-   */
+  /** Bytes queued for a peer's control lane. Beyond it, envelopes are dropped and calls fail. */
   readonly controlQueueBytes: number;
   readonly bulkQueueBytes: number;
   /** Appends and calls of at least this size use the bulk lane. */
@@ -24,7 +22,7 @@ export interface TransportLimits {
   /** Concurrent incoming snapshot streams. The snapshot handler also applies its own limit. */
   readonly snapshotsIn: number;
   readonly handshakeTimeoutMs: number;
-  /** A lost peer that has connected again is dialed by name for this long, and then by IP. */
+  /** Once an unreachable peer connects here, a dial by name gets this long before one by IP. */
   readonly staleNameMs: number;
   readonly backoffMinMs: number;
   readonly backoffMaxMs: number;

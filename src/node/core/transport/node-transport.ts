@@ -52,7 +52,6 @@ export interface NodeTransportOptions {
   readonly random: Random;
   readonly observer: Observer;
   readonly clusterId: string;
-  /** The `host:port` to listen on. */
   readonly listenAddress: string;
   /** The `host:port` advertised to other nodes. In Kubernetes the host is a DNS name. */
   readonly address: string;

@@ -64,7 +64,7 @@ export interface PeerLaneOptions {
   readonly lane: Lane;
   readonly queueBytes: number;
   readonly onUnreachable: (address: string) => void;
-  /** While the peer is connected to this node from another host than its address names: that IP. */
+  /** The peer's address by IP, while it is connected from another host than the advertised one. */
   readonly seenAt: () => string | undefined;
 }
 
@@ -143,7 +143,7 @@ export class PeerLane {
     return response;
   }
 
-  /** Stops waiting, because the peer is known to be up. DNS may still have its previous IP. */
+  /** Ends the backoff because the peer is up, and shortens a dial by name, as DNS may be stale. */
   retryNow(): void {
     if (this.#phase.type === 'backoff') {
       this.#phase.timer.cancel();
@@ -157,7 +157,6 @@ export class PeerLane {
     phase.timer = this.#limitHandshake(phase.link, this.#context.limits.staleNameMs);
   }
 
-  /** Resends this node's identity. */
   sendHello(): void {
     if (this.#phase.type !== 'open' && this.#phase.type !== 'connecting') return;
     // An outdated peer must not receive the commands of the new cluster version, even if it never
@@ -224,7 +223,7 @@ export class PeerLane {
     link.write({ hello: handshake.hello(0) });
   }
 
-  /** Continues a failed dial at the peer's IP, and keeps the queue. False if there is none. */
+  /** Retries a failed dial at the peer's IP, and keeps the queue. False if no IP is known. */
   #connectByIp(): boolean {
     if (this.#phase.type !== 'connecting' || this.#phase.isByIp) return false;
     const address = this.#seenAt();
@@ -241,8 +240,8 @@ export class PeerLane {
   }
 
   /**
-   * Closes a link that a reused or shared IP has led to another node, and returns whether it did.
-   * Unless some node is known to advertise the lane's address, that address may be an alias.
+   * Closes the link if it has reached another node through a reused or shared IP, and returns true
+   * then. A dial by name is kept unless `seenAt` knows the peer, because the name may be an alias.
    */
   #leaveOtherNode({ link, isByIp }: { readonly link: RequestLink; isByIp?: boolean }): boolean {
     const reached = this.#peer?.address;
@@ -280,8 +279,8 @@ export class PeerLane {
         this.#peer = this.#context.handshake.verify(frame.hello);
       } catch (error) {
         const rejection = MatrixError.from(error);
-        // LEFT_BEHIND on a closed link means that this node was left behind, but here it is the
-        // peer.
+        // Translate LEFT_BEHIND: on a closed link it would mean that this node, and not the peer,
+        // was left behind.
         const isAboutPeer = rejection.code === 'LEFT_BEHIND';
         phase.link.destroy(
           isAboutPeer ? new MatrixError('STORE_MISMATCH', rejection.text) : rejection,
@@ -375,7 +374,6 @@ export class PeerLane {
     else this.#phase = { type: 'idle' };
   }
 
-  /** Writes the queued items as one frame. */
   #writeFrame(items: readonly Item[]): boolean {
     if (this.#phase.type !== 'open') return false;
     const envelopes: EnvelopeInit[] = [];

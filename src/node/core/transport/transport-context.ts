@@ -35,7 +35,7 @@ export function rejectionIn(error: MatrixError | undefined): MatrixError | undef
   return isRejection ? error : undefined;
 }
 
-/** A port that requires TLS cannot tell a node from a client, and gives the remedy for a client. */
+/** Rewrites the advice of a TLS-only port, which assumes that the caller is a client. */
 export function withNodeRemedy(error: MatrixError, address: string): MatrixError {
   if (error.code !== 'UNSUPPORTED' || !error.text.startsWith(TLS_REQUIRED_PREFIX)) return error;
   const text = `The node at ${address} accepts only TLS: start this node with --tls-dir`;

@@ -84,7 +84,7 @@ export interface TransportHandlers {
   onUnreachable(address: string): void;
   /** The newest incarnation of a store that this node has recorded as a Prophet member. */
   newestStartOf?(storeId: number): number | undefined;
-  /** The newest cluster version and membership of Prophet that any peer has sent. */
+  /** Reports the newest cluster version and Prophet membership that any peer has sent. */
   onFacts?(facts: ClusterFacts): void;
   /** The cluster was recovered without this node, which must exit (ADR 0017). */
   onLeftBehind(error: MatrixError): void;

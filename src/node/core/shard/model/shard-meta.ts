@@ -32,7 +32,7 @@ export interface ShardMeta extends KeyRange {
   readonly replicas: readonly ReplicaDescriptor[];
 }
 
-/** Of a shard that Prophet has added to a running cluster, until its replicas change. */
+/** The `confVersion` of a shard that Prophet adds to a running cluster, until members change. */
 export const NEW_CONF_VERSION = 0;
 
 /** An empty range, for a replica that holds no user data. */
@@ -60,7 +60,10 @@ export function isNewerEpoch(a: Epoch, b: Epoch): boolean {
   return a.confVersion > b.confVersion;
 }
 
-/** No shard changes its end, so `old` was merged if a newer shard holds its last key (ADR 0053). */
+/**
+ * True if `old` was merged away. A shard never changes its end, so a newer shard can hold the last
+ * key of `old` only after a merge (ADR 0053).
+ */
 export function supersedes(shard: ShardMeta, old: ShardMeta): boolean {
   if (shard.id === old.id || shard.epoch.generation <= old.epoch.generation) return false;
   // The last shard never merges.

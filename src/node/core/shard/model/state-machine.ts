@@ -15,9 +15,9 @@ export interface ShardKind<Machine extends StateMachine = StateMachine> {
    * snapshot copies and replaces them.
    */
   stateRanges(meta: ShardMeta): readonly KeyRange[];
-  /** The range in which `takeDeletedBytes` counts, if it is not that of the shard's user keys. */
+  /** The engine key range that `takeDeletedBytes` refers to. Defaults to the shard's user keys. */
   valueRange?(meta: ShardMeta): KeyRange;
-  /** A follower whose disk is full rejects such a command. */
+  /** True if the command adds data. A follower whose disk is full rejects such a command. */
   addsData(command: Uint8Array): boolean;
 }
 
@@ -29,7 +29,7 @@ export interface StateReader {
   get(key: Uint8Array): Uint8Array | undefined;
   /** All entries of a small range, in key order. For use while loading, never while applying. */
   list(range: KeyRange): Promise<readonly { key: Uint8Array; value: Uint8Array }[]>;
-  /** The same for a range of any size. */
+  /** Like `list`, but in pages, for a range of any size. */
   pages(range: KeyRange): AsyncIterable<readonly { key: Uint8Array; value: Uint8Array }[]>;
 }
 
@@ -65,15 +65,15 @@ export interface StateMachine {
 
   /** Must be set if `apply` returns steps. */
   readonly appliesInSteps?: boolean;
-  /** A turn ends between two steps. The machine may write records that `load` would ignore. */
+  /** Called when a turn ends within a command. The machine may write records that `load` skips. */
   spill?(batch: ApplyBatch): void;
   /** Called after the last command of each entry. */
   endEntry?(batch: ApplyBatch): void;
-  /** What has happened since the last call. The store passes it to the services of the kind. */
+  /** Returns the events since the last call. The store passes them to this kind's services. */
   takeEvents?(): readonly unknown[];
-  /** The group is idle, so the machine may free memory that it can reload. */
+  /** Called when the group hibernates. The machine may free memory that it can reload. */
   hibernate?(): void;
-  /** A command that replicates what only the leader of this term holds in memory, if anything. */
+  /** Returns a command that replicates the state that only this term's leader holds, if any. */
   leaderState?(term: Term): Uint8Array | undefined;
   /** The size of the user's data. */
   readonly counters?: { readonly sizeBytes: number; readonly keys: number };
@@ -83,15 +83,15 @@ export interface StateMachine {
    * result of `apply` may depend on it.
    */
   readonly memoryBytes?: number;
-  /** The part of `memoryBytes` that only this machine can use again, and that it uses first. */
+  /** The part of `memoryBytes` that is free, but that only this machine can reuse. */
   readonly spareBytes?: number;
-  /** True while the shard has no tenant. The store then reserves no memory for it. */
+  /** True while the shard holds no keyspace. The store then reserves no memory for it. */
   readonly isVacant?: boolean;
   /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */
   takeDeletedBytes?(): number;
-  /** For a state that can be large: how much log a leader may keep for a snapshot's receiver. */
+  /** The most log that a leader retains for a snapshot's receiver. Set it if state can be large. */
   readonly catchUpBytesMax?: number;
-  /** While true, the replica keeps no log entries that all members have. */
+  /** While true, the replica compacts log entries as soon as all members have them. */
   readonly isBulkLoading?: boolean;
   /** Absent if the shard neither splits nor merges. */
   readonly resizing?: Resizing;
@@ -101,7 +101,7 @@ export interface StateMachine {
 export interface Resizing {
   /** A frozen shard is being merged, and serves no requests (ADR 0053). */
   readonly isFrozen: boolean;
-  /** True for a command that needs an entry of its own, and `apply` below. */
+  /** True for a command that gets its own entry and is applied by `Resizing.apply`. */
   handles(command: Uint8Array): boolean;
   /** Like `StateMachine.apply`, but may change the shard itself. */
   apply(id: EntryId, command: Uint8Array, shard: ShardEditor): Uint8Array;
@@ -123,7 +123,7 @@ export interface ShardEditor {
   reportChange(): void;
 }
 
-/** Divides a machine's state. Both are called before the range shrinks. */
+/** Divides a machine's state in a split. Both methods are called before the range shrinks. */
 export interface SplitState {
   /**
    * Writes the state of a new shard. It is skipped if this store gets no replica of the shard, and

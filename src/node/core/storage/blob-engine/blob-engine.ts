@@ -64,7 +64,7 @@ const PIECE_OPERATIONS = 500;
 /** A file is collected in this many steps, or in fewer under a heavy write load. */
 const STEPS_PER_FILE = 32;
 const AFTER_DELETES: Tolerance = { share: 1 / 8, bytes: 0, liveShare: 1 / 2 };
-/** Less than the space that must be freed to leave the level `full` (ADR 0012). */
+/** Tolerates less garbage than a disk must free to leave the level `full` (ADR 0012). */
 const ON_FULL_DISK: Tolerance = { ...AFTER_DELETES, share: 1 / 100 };
 /** The fraction of `garbageBytes` allowed for collected files that snapshots pin. */
 const KEPT_SHARE = 1 / 4;
@@ -157,7 +157,7 @@ export class BlobEngine implements Engine {
     );
   }
 
-  /** Blob files are not ordered by key, and a pass over all of them runs in the background. */
+  /** Starts a background pass over all blob files too, because they are not ordered by key. */
   compact(range: Compaction): Promise<void> {
     return this.#guard.run(() => {
       if (rangesOverlap(range, ALL_DATA)) {
@@ -196,7 +196,7 @@ export class BlobEngine implements Engine {
     this.#options.onFailure?.(writeFailure(this.#options.name, cause));
   };
 
-  /** Processes about as many files as exist now at most, even if writers keep adding garbage. */
+  /** Collects at most about as many files as exist now, even if writers keep adding garbage. */
   async #pass(): Promise<void> {
     const wanted = this.#wanted;
     this.#wanted = undefined;

@@ -106,7 +106,7 @@ export class BlobSnapshots {
     return this.#removing;
   }
 
-  /** Sorts the values, because a backup has a snapshot for each shard. */
+  /** Pins the files that the readers see. It sorts first: a backup has a reader for each shard. */
   #pin(readers: ReadonlySet<Reader>, values: ListedValue[]): void {
     if (readers.size === 0 || values.length === 0) return;
     values.sort((a, b) => compareBytes(a.key, b.key));

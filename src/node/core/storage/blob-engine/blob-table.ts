@@ -27,7 +27,7 @@ const PAGE = { limit: 1000, bytesMax: 1024 * 1024 };
 export class BlobTable {
   readonly #usages = new Map<number, FileUsage>();
   readonly #changed = new Set<number>();
-  /** Never a file of an earlier process, because a crash may have left garbage at its end. */
+  /** The file that takes appends. Never one of an earlier process, whose end may be garbage. */
   #active: FileUsage | undefined;
   #highest = 0;
 
@@ -66,7 +66,6 @@ export class BlobTable {
     return this.#usages.size === 0;
   }
 
-  /** The total size of all files. */
   get bytes(): number {
     return this.usages.reduce((sum, { bytes }) => sum + bytes, 0);
   }
@@ -101,7 +100,6 @@ export class BlobTable {
     this.#changed.add(file);
   }
 
-  /** Ensures that no more values are appended to this file. */
   stopAppending(file: number): void {
     if (this.#active?.file === file) this.#active = undefined;
   }

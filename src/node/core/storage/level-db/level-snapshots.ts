@@ -23,7 +23,7 @@ export interface LevelSnapshotsOptions
   readonly memoryBytesMax: number;
 }
 
-/** A spill is stored twice at first: in LevelDB's log, and in a table. */
+/** A spill first takes twice its size on disk: in LevelDB's log, and in a table. */
 const SPILL_COPIES = 2;
 const PURGE_PAGE = { limit: 4096, bytesMax: 1024 * 1024, keysOnly: true };
 

@@ -98,7 +98,6 @@ export class EngineSnapshotGeneration {
   }
 }
 
-/** The smallest range that covers both. */
 function hull(a: KeyRange, b: KeyRange): KeyRange {
   return {
     start: compareBytes(a.start, b.start) <= 0 ? a.start : b.start,

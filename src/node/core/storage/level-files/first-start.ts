@@ -5,7 +5,7 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { namesIn } from './database-files.ts';
 
-/** What LevelDB's first open creates. Every start that completes adds other files. */
+/** The files that LevelDB's first open creates. Every completed start adds other files. */
 const LEFTOVER = /^(CURRENT|MANIFEST-00000[12]|00000[12]\.dbtmp|000003\.log)$/;
 /** The lock and the info logs. */
 const UNRELATED = /^(LOCK|LOG(\..+)?)$/;

@@ -10,7 +10,7 @@ import { currentManifest, type DatabaseFiles } from './database-files.ts';
  * opened, so the marker becomes invalid when an older version of MatrixKV runs on the directory.
  */
 const ORDERED = 'ORDERED';
-/** Its modification time is that of the last check. */
+/** The modification time of this file is the time of the last check. */
 const UPGRADED = 'UPGRADED';
 
 export async function isMarkedOrdered({

@@ -58,7 +58,7 @@ const CHECKPOINT_BYTES = 4 * MIB;
 /** Bounds the synchronous step in which a scan or checkpoint indexes a memtable of small writes. */
 const CHECKPOINT_WRITES = 32_768;
 const CHECKPOINT_MS = 1_000;
-/** The size limit of the WAL in segments. The margin gives a checkpoint time to release some. */
+/** The WAL's hard limit in segments. The 4 extra ones give a checkpoint time to release others. */
 const LOG_SEGMENTS_MAX = SEGMENTS_MAX + 4;
 const HIDDEN = { start: writeCounterKey(), end: keyAfter(writeCounterKey()) };
 

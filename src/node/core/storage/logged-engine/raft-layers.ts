@@ -16,11 +16,14 @@ interface Layer {
   readonly records: SortedMap;
 }
 
-// The limits count bytes, in units of a regular segment: a large record makes a larger file.
+// The limits below count bytes in units of a regular segment, because some files are larger.
 
 /** The number of segments whose entries stay out of the database, unless space is short. */
 const SEGMENTS_MIN = 4;
-/** The upper limit. With many busy shards, it takes longer until each has truncated its log. */
+/**
+ * The most segments whose entries stay out of the database. Many busy shards need that many until
+ * each has truncated its log.
+ */
 export const SEGMENTS_MAX = 16;
 /** Between the limits, segments are released if their live data fits in this part of a segment. */
 const LEFT_SHARE_MAX = 1 / 8;

@@ -69,7 +69,6 @@ export class SegmentLog {
   readonly #segments: Segment[] = [];
   /** Smallest first. */
   readonly #spare: LogFile[] = [];
-  /** The highest file number so far. */
   #highestNumber = 0;
   /** The offset of the next record. */
   #end = 0;
@@ -84,7 +83,6 @@ export class SegmentLog {
     this.#last = options.from - 1;
   }
 
-  /** Replays the existing records. */
   static async open(options: SegmentLogOptions): Promise<SegmentLog> {
     const log = new SegmentLog(options);
     await log.#recover();
@@ -260,7 +258,7 @@ export class SegmentLog {
     await files.write(newest.number, 0, [encodeHeader(newest)]);
     if (this.#newestRecord === undefined) return;
     const { at, bytes } = this.#newestRecord;
-    // It is a view of the whole segment.
+    // Drop the reference, because `bytes` is a view that retains the whole segment.
     this.#newestRecord = undefined;
     await files.write(newest.number, at, [bytes]);
   }

@@ -6,7 +6,7 @@ import { readFile, truncate } from 'node:fs/promises';
 import { listLogFiles, pathOf } from './log-files.ts';
 import { decodeHeader, findLater, RECORDS_AT, type SegmentHeader } from './segment-codec.ts';
 
-/** Left in the newest segment, so that the first turns need no new file. */
+/** The space left free in the newest segment, so that the first turns need no new file. */
 const NEWEST_SPARE_BYTES = 64 * 1024;
 
 /** Truncates each file after its last record. A short file is valid, and is not reused. */

@@ -68,7 +68,6 @@ export class StateHashes {
     return computation?.index === index ? computation.result : UNKNOWN;
   }
 
-  /** Discards the hash of a dropped replica. */
   forget(shardId: ShardId): void {
     this.#newest.delete(shardId);
   }

@@ -12,15 +12,15 @@ export interface TermQuery {
 }
 
 export interface TermPeers {
-  /** False until every node knows the call. */
+  /** False until every node supports this call. */
   isSupported(): boolean;
   /** Resolves with one flag for each row, or rejects with a MatrixError by the deadline. */
   confirm(storeId: StoreId, query: TermQuery, deadline: number): Promise<readonly boolean[]>;
 }
 
 /**
- * Responds from memory, and changes nothing. In particular the call is no contact with a leader,
- * because a leader whose disk hangs still sends it, and must be replaced (ADR 0012).
+ * Responds from memory, and changes nothing. The call must not reset an election timer, because a
+ * leader whose disk hangs still sends it, and that leader must be replaced (ADR 0012).
  */
 export function confirmTerms(host: ReplicaHost, query: TermQuery): readonly boolean[] {
   const { shardIds, replicaIds, terms } = query;

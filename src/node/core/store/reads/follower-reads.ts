@@ -42,7 +42,7 @@ interface Call {
 const CALL_TIMEOUT_MS = 500;
 /** Reads wait this long for their index to be applied, plus two round trips to the leader. */
 const APPLY_WAIT_MS = 10;
-/** A follower that has not applied an index by then gets another chance after its pause. */
+/** The longest wait for a follower to apply a read index. It then pauses, and serves again. */
 const CATCH_UP_MS = 1000;
 /** A follower that was slow serves no reads for this multiple of the time that it took. */
 const PAUSE_FACTOR = 4;
@@ -50,7 +50,7 @@ const PAUSE_MS_MAX = 2000;
 
 export class FollowerReads {
   readonly #options: FollowerReadsOptions;
-  /** The readers of the next calls. They must not join one that has been sent. */
+  /** The readers for the next calls. A reader must not join a call that was sent before it came. */
   #queued = new Map<Replica, Reader[]>();
   readonly #groups = new InFlightSet<Group>();
   readonly #pausedUntil = new WeakMap<Replica, number>();
@@ -59,7 +59,7 @@ export class FollowerReads {
     this.#options = options;
   }
 
-  /** False if the leader would respond sooner. */
+  /** True if this follower should serve reads now. False if the leader would respond sooner. */
   mayServe(replica: Replica): boolean {
     const { clock, peers } = this.#options;
     if (!replica.isCurrentFollower || peers?.isSupported() !== true) return false;
@@ -133,7 +133,10 @@ export class FollowerReads {
     }
   }
 
-  /** If the readers give up, the group keeps waiting, to learn when the follower has caught up. */
+  /**
+   * Waits until `index` is applied. If that is slow, the readers are forwarded to the leader, but
+   * the wait goes on, to learn when the follower has caught up.
+   */
   #awaitApply(group: Group, index: LogIndex): void {
     const { clock, enqueue } = this.#options;
     const { replica, term, readers, followsCommits, sentAt } = group;

@@ -8,16 +8,16 @@ import type { Replica } from '../../shard/replica.ts';
 import type { StoreContext } from '../store-context.ts';
 import type { TermQuery } from './confirm-terms.ts';
 
-/** Each row names a follower, and the term in which it was after its reads had arrived. */
+/** Each row names a follower and its term, which the follower read after the reads arrived. */
 export interface ReadIndexQuery extends TermQuery {
-  /** The number of reads that wait, for the load of the shard. */
+  /** The number of waiting reads, which count toward the shard's load. */
   readonly reads: readonly number[];
   /** See `Reader.followsCommits`. */
   readonly followsCommits: readonly boolean[];
 }
 
 export interface ReadIndexPeers {
-  /** False until every node knows the call. */
+  /** False until every node supports this call. */
   isSupported(): boolean;
   /** Resolves with one index for each row, or rejects with a MatrixError by the deadline. */
   ask(storeId: StoreId, query: ReadIndexQuery, deadline: number): Promise<readonly LogIndex[]>;

@@ -49,13 +49,13 @@ interface Question {
 }
 
 const CALL_TIMEOUT_MS = 1000;
-/** This often a round asks all voters, to find out which are the fastest now. */
+/** At this interval a round asks all voters, to measure which are the fastest. */
 const PROBE_MS = 500;
 
 export class StoreRounds {
   readonly #options: StoreRoundsOptions;
   readonly #latencies = new PeerLatencies();
-  /** The readers of the next round. They must not join one that has begun. */
+  /** The readers for the next round. A reader must not join a round that began before it came. */
   #queued = new Map<Replica, Reader[]>();
   readonly #groups = new InFlightSet<Group>();
   readonly #questions = new InFlightSet<Question>();
@@ -82,7 +82,7 @@ export class StoreRounds {
 
   tick(): void {
     const now = this.#options.clock.now();
-    // The replica rejects a reader whose deadline has passed.
+    // Hand groups with an expired reader to their replica, which times that reader out.
     for (const group of this.#groups.values()) {
       if (group.readers.some(({ deadline }) => deadline <= now)) this.#end(group);
     }
@@ -112,7 +112,7 @@ export class StoreRounds {
 
   #groupOf(replica: Replica, readers: readonly Reader[]): Group {
     const { term, meta, replicaId, readableCommit: index } = replica;
-    // Nothing can confirm a leader that has no read index.
+    // A leader without a read index gets a group that cannot succeed, and falls back to Raft.
     if (index === undefined)
       return { replica, term, meta, readers, index: 0, unasked: [], missing: 1, expected: 0 };
     const unasked = meta.replicas.filter(

@@ -10,15 +10,15 @@ import type { StoreContext } from '../store-context.ts';
 type HandoverOptions = Pick<StoreContext, 'host' | 'clock' | 'enqueue'>;
 
 const STEP_MS = 25;
-/** A handover gives up after this long without progress. It allows a second transfer. */
+/** A handover gives up after this long without progress, which allows for a second transfer. */
 const STALLED_MS = 1500;
 const SHUTDOWN_MS_MAX = 10_000;
-/** A transfer blocks writes, and would take longer if thousands of elections ran at once. */
+/** Limits concurrent transfers: each blocks writes, and thousands of elections would be slow. */
 const TRANSFERS_MAX = 128;
 
 /**
  * Makes all replicas avoid leadership, and transfers until the store leads no shard that another
- * could lead. That includes the shards that it wins meanwhile, such as those of a split.
+ * store could lead. That includes leaderships won in the meantime, such as after a split.
  */
 export async function handOverForShutdown(options: HandoverOptions): Promise<void> {
   const { host, clock } = options;

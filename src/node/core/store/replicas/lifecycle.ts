@@ -57,7 +57,7 @@ interface Split {
 interface Removal {
   /** The configuration that the tombstone stores. */
   readonly proof: ShardMeta;
-  /** The shard with the range whose keys are deleted. */
+  /** The metadata whose range is deleted. Defaults to that of the replica. */
   readonly swept?: ShardMeta;
   readonly reason?: string;
 }
@@ -226,11 +226,11 @@ export class Lifecycle {
       const known = supersedes(successor, old) ? this.#provable(old.id) : undefined;
       const replica = host.get(old.id);
       if (known === undefined || replica?.isRemoved === true) continue;
-      // A sweep would find nothing, and the target would wait while it walks the tombstones.
+      // Skip the sweep of an empty shard: the target would wait while it scans only tombstones.
       const isEmpty = replica?.isFrozen === true && replica.machine.counters?.keys === 0;
       const swept = isEmpty ? { ...old, start: old.end } : old;
       this.#destroy(known, { proof: old, swept, reason: 'was merged' }).catch(failed);
-      // An earlier process may have deleted the keys, and the target's scans must not pay for it.
+      // Compact the range: an earlier process may have left tombstones that slow the target.
       const ranges = replica?.machine.resizing?.sharedRanges() ?? [dataRange(old)];
       for (const range of ranges) reclaimer.emptied(range);
     }
@@ -242,7 +242,7 @@ export class Lifecycle {
     const isCorrupt = host.claimOf(shardId) === 'quarantine';
     const meta = isCorrupt ? quarantine.get(shardId)?.meta : this.#provable(shardId)?.meta;
     if (meta === undefined || host.get(shardId)?.isRemoved === true) return;
-    // Such a shard has no native keys, which the unknown range of a corrupt replica includes.
+    // A dropped shard has no native keys, but a corrupt replica's unknown range covers them all.
     const swept = isReserved(meta.start) ? meta : { ...meta, ...NO_KEYS };
     const removal = { proof: meta, swept, reason: 'was dropped by Prophet' };
     this.#destroy({ meta, replicaId: LAST_ID }, removal).catch(failed);
@@ -290,7 +290,7 @@ export class Lifecycle {
   async #destroyLost(merged: ShardMeta): Promise<void> {
     const { host, quarantine } = this.#options;
     const { id, end } = merged;
-    // A second replica that claims all keys hides the range in which this one may have some.
+    // Wait while another quarantined replica claims all keys, which hides this one's range.
     const isHidden = quarantine
       .all()
       .some((other) => other.replicaId === NO_ID && ![id, PROPHET_SHARD].includes(other.meta.id));
@@ -300,8 +300,8 @@ export class Lifecycle {
   }
 
   /**
-   * True if the proof lists a replica on this store that, as far as the disk shows, is the
-   * quarantined one.
+   * True if the replica that the proof lists on this store is the quarantined one. If that replica
+   * has lost its id, it takes the id from the proof.
    */
   #isNamed(proof: ShardMeta): boolean {
     const { quarantine, storeId } = this.#options;
@@ -375,7 +375,7 @@ export class Lifecycle {
     }
   }
 
-  /** The old state is deleted and the new state is incomplete. */
+  /** Quarantines the replica, because its old state is deleted and the new one is incomplete. */
   #installFailed(replica: Replica, error: CorruptionError): void {
     const { engine, failed } = this.#options;
     const { meta } = storedReplica(engine, replica.shardId, error.message);

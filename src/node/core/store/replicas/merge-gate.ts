@@ -17,7 +17,7 @@ export class MergeGate {
     this.#options = options;
   }
 
-  /** The shard's replica has stopped applying before a committed merge. */
+  /** Called when the shard's replica has paused before a committed merge entry. */
   add(shardId: ShardId): void {
     if (!this.#admit(shardId)) this.#waiting.add(shardId);
   }

@@ -22,7 +22,6 @@ export interface QuarantinedReplica {
   readonly meta: ShardMeta;
   /** NO_ID if the record with the id is corrupt too. A message to the replica then supplies it. */
   readonly replicaId: ReplicaId;
-  /** Human-readable. */
   readonly reason: string;
 }
 
@@ -127,7 +126,7 @@ export class Quarantine {
   }
 }
 
-/** The range that a replica occupies on disk. A snapshot that it installs may be wider or not. */
+/** The range that a replica occupies on disk. During an installation, the wider of old and new. */
 function heldBy({ meta, replaced = meta }: MetaRecord): ShardMeta {
   const { start, end } = compareBytes(replaced.start, meta.start) <= 0 ? replaced : meta;
   return { ...meta, start, end };

@@ -34,7 +34,6 @@ export class ReplicaFactory {
     this.#options = options;
   }
 
-  /** Creates a replica from its stored state and loads its state machine. */
   async open(record: MetaRecord, log: StoredLog): Promise<Replica> {
     const replica = this.#make({
       shardId: record.meta.id,

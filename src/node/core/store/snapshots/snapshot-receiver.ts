@@ -39,9 +39,9 @@ interface ReceivedPart {
 
 /** Maximum number of concurrent incoming snapshots per store (lesson 20). */
 const RECEIVING_MAX = 2;
-/** Snapshots that may queue for a token. A rejection would leave the store idle until the retry. */
+/** Snapshots that may queue for a slot. A rejection would leave the store idle until the retry. */
 const WAITING_MAX = 2;
-/** Short, because the waiting sender holds its own token, which it could use for another store. */
+/** The wait for a slot is short, because the sender holds a slot that another store could use. */
 const WAIT_MS = 1000;
 const NO_TOKEN = 'two other snapshots are being received';
 /** Maximum number of in-flight chunk writes per snapshot. */
@@ -83,7 +83,7 @@ export class SnapshotReceiver {
     this.#isStopped = true;
   }
 
-  /** Returns undefined if a token is available immediately. */
+  /** Waits for a receive slot. Returns undefined if one is free now. */
   #acquireToken(header: SnapshotHeader): Promise<void> | undefined {
     if (this.#tokens.waiting >= WAITING_MAX) throw rejection(header, NO_TOKEN);
     return this.#tokens.acquire(this.#options.clock.now() + WAIT_MS)?.catch(() => {

@@ -39,7 +39,7 @@ const SENDING_MAX = 2;
 const SPLIT_GRACE_MS = 10_000;
 /** The delay before a declined snapshot is requested again. */
 const RETRY_MS = 300;
-/** A shorter delay if only a token was missing: the retry is cheap, and keeps the link busy. */
+/** A shorter delay if all send slots were taken: the retry is cheap, and keeps the link busy. */
 const TOKEN_RETRY_MS = 50;
 /**
  * Each page costs one round trip to the thread pool and holds several chunks. They are encoded

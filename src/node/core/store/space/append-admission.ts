@@ -30,7 +30,7 @@ interface Rejection {
   readonly commit: LogIndex;
 }
 
-/** Longer than the longest election timeout. */
+/** How long a full follower ignores its leader: longer than the longest election timeout. */
 const IGNORE_MS = 3000;
 
 export class AppendAdmission {
@@ -85,7 +85,10 @@ export class AppendAdmission {
     );
   }
 
-  /** Without a commit since the rejection, the backlog is bounded and may end in deletes. */
+  /**
+   * Grants the higher `catch-up` limit if the leader has committed nothing since the rejection. The
+   * missing entries are then bounded, and may end in deletes.
+   */
   #useOf(shardId: ShardId, { commit }: AppendRequest): SpaceUse {
     return this.#rejections.get(shardId)?.commit === commit ? 'catch-up' : 'replication';
   }

@@ -19,7 +19,7 @@ export interface DeadRangesOptions {
   readonly hasFilledUp: (range: KeyRange) => boolean;
 }
 
-/** Beyond it, all ranges are forgotten. */
+/** Beyond this many ranges, all are forgotten. */
 const RANGES_MAX = 50_000;
 
 export class DeadRanges {
@@ -33,7 +33,7 @@ export class DeadRanges {
   /** The range must have an end. */
   add(range: KeyRange, deletedBytes: number): void {
     if (this.#ranges.size >= RANGES_MAX) this.#ranges = new RangeList();
-    // One more key makes adjacent ranges overlap.
+    // Extend the end by one key, so that adjacent ranges overlap.
     const joined = { start: range.start, end: keyAfter(range.end), bytes: deletedBytes };
     this.#forgetFilled(joined);
     for (const { start, end, bytes } of this.#ranges.overlapping(joined)) {
@@ -56,13 +56,16 @@ export class DeadRanges {
     return { start: largest.start, end: largest.end };
   }
 
-  /** A small range can wait for any time, so it is checked again when it becomes due. */
+  /**
+   * Forgets small neighbours that hold much live data again. A small range can wait indefinitely,
+   * so it is checked again when the joined range becomes large enough to compact.
+   */
   #forgetFilled(added: DeadRange): void {
     const { bytesMin, hasFilledUp } = this.#options;
     const neighbours = this.#ranges.overlapping(added);
     if (neighbours.reduce((sum, { bytes }) => sum + bytes, added.bytes) < bytesMin) return;
     for (const old of neighbours) {
-      // Without the key that `add` appended, which belongs to the next shard.
+      // Strip the byte that `add` appended, because that key belongs to the next shard.
       const range = { start: old.start, end: old.end.subarray(0, -1) };
       if (old.bytes < bytesMin && hasFilledUp(range)) this.#ranges.replace(old, []);
     }

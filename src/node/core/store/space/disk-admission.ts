@@ -26,7 +26,7 @@ export interface DiskAdmissionOptions extends Pick<StoreContext, 'clock' | 'obse
  */
 const FULL_STORES_TTL_MS = 10_000;
 const RETRY_AFTER_MS = 1000;
-/** Admitted data reaches the disk within a few turns. */
+/** The retry delay while writes in flight hold the space. They reach the disk in a few turns. */
 const RESERVED_RETRY_AFTER_MS = 50;
 
 export class DiskAdmission {
@@ -60,7 +60,7 @@ export class DiskAdmission {
     this.#fullStoresAt = this.#options.clock.now();
   }
 
-  /** For a write that adds no data. Throws DISK_FULL. */
+  /** Throws DISK_FULL if the disk has no space even for a write that adds no data. */
   checkNotExhausted(replica: Replica): void {
     if (this.#isOutOfSpace) throw this.#exhausted(replica);
   }
@@ -72,7 +72,7 @@ export class DiskAdmission {
     space.charge(bytes);
   }
 
-  /** For a write that adds data. Throws DISK_FULL. */
+  /** Throws DISK_FULL if the shard cannot accept a write that adds data. */
   checkNotFull(replica: Replica): void {
     const blocking = this.#blocking(replica);
     if (blocking.length > 0) throw this.#diskFull(replica, blocking);

@@ -32,7 +32,7 @@ export const STORE_LIMITS: StoreLimits = {
 };
 
 const TURNS_PER_VOLUME = 512;
-/** The Raft logs then fit in the WAL, which need not copy their entries to LevelDB. */
+/** Logs may take 1/64 of the volume. They then fit in the WAL and need no copy in LevelDB. */
 const LOGS_PER_VOLUME = 64;
 /** Smaller volumes get the limits of this size, as their WAL does. */
 const VOLUME_BYTES_MIN = 1024 * MIB;

@@ -21,7 +21,6 @@ interface CountedLog {
   readonly grownAt: number;
 }
 
-/** How often the budget is enforced. */
 const INTERVAL_MS = 250;
 /** After this long without a new entry, all live followers have caught up. */
 const QUIET_MS = 10_000;

@@ -1,10 +1,11 @@
 // Keeps the memory of a store's state machines (`memoryBytes`) within its allowance.
 //
-// Each replica has a limit: what it holds plus what is left of the shared part, or its share of the
-// reserve if that is more. So the large replicas stop first. A follower sends its limit with every
-// response, and the leader admits new data below the lowest one. Unlike a list from Prophet, that
-// is one round trip old, and also right for a follower that lags. A follower never rejects an
-// append for memory, because the deletes that free it come later in the same log.
+// Two thirds of the allowance are shared, and the rest is reserved in equal shares. A replica's
+// limit is its own memory plus the free shared memory, or its reserved share if that is more, so
+// large replicas fill up first. A follower sends its limit with every response, and the leader
+// admits new data below the lowest one. Unlike a list from Prophet, this limit is only one round
+// trip old, and is correct for a lagging follower. A follower never rejects an append for lack of
+// memory, because the deletes that free it come later in the same log.
 
 import { SHARED_PART } from '../../../../lib/kernel/cluster/index-memory.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -18,7 +19,7 @@ import { bytesOf, MemoryHolders } from './memory-holders.ts';
 export interface MemoryAdmissionOptions
   extends Pick<StoreContext, 'host' | 'observer' | 'storeId'> {
   readonly allowanceBytes: number;
-  /** For how long the leader has missed this follower. */
+  /** How long the leader has had no contact with this follower. */
   readonly downMs: (leader: Replica, follower: ReplicaId) => number;
 }
 
@@ -28,7 +29,7 @@ export interface MemoryLimit {
   readonly storeId: StoreId;
 }
 
-/** The limit of a follower outlasts its restart, but one that stays down must not block writes. */
+/** A follower's limit applies while it is down for up to this long, and then blocks no writes. */
 const DOWN_MS_MAX = 10_000;
 const RETRY_AFTER_MS = 1000;
 const RESERVED_RETRY_AFTER_MS = 50;
@@ -37,7 +38,7 @@ export class MemoryAdmission {
   readonly allowanceBytes: number;
   readonly #options: MemoryAdmissionOptions;
   readonly #followerLimits = new WeakMap<Replica, Map<ReplicaId, number>>();
-  /** What the admitted commands of each leader may add, until they are applied. */
+  /** The memory that each leader's admitted commands may still add, until they are applied. */
   readonly #reserved = new Map<Replica, number>();
   /** The memory that each incoming snapshot will take. */
   readonly #incoming = new Map<ShardId, number>();
@@ -56,7 +57,7 @@ export class MemoryAdmission {
     return this.#holders.bytes;
   }
 
-  /** What the replicas would take if all had caught up. Prophet moves them by this. */
+  /** The memory that the replicas would use if all had caught up. Prophet places them by it. */
   get neededBytes(): number {
     let bytes = this.usedBytes;
     // A replica that lags does not hibernate.
@@ -121,16 +122,16 @@ export class MemoryAdmission {
     return this.fillOf(leader) >= 1;
   }
 
-  /** The used part of the shard's limit. */
+  /** The fraction of the shard's memory limit that is in use. */
   fillOf(leader: Replica): number {
     const { bytes } = this.limitOf(leader);
     return bytes > 0 ? neededBytesOf(leader) / bytes : 1;
   }
 
   /**
-   * Admits a command that adds up to `bytes`, or throws DISK_FULL or OVERLOADED. The caller calls
-   * the result once the command has ended. The last one may exceed the limit, so that a shard is
-   * either full or not, whatever the size of the next command.
+   * Admits a command that adds up to `bytes`, or throws DISK_FULL or OVERLOADED. Call the returned
+   * function once the command has ended. The last command may exceed the limit, so that whether a
+   * shard is full does not depend on the size of the next command.
    */
   reserve(leader: Replica, bytes: number): () => void {
     const limit = this.limitOf(leader);
@@ -154,13 +155,16 @@ export class MemoryAdmission {
     return Math.floor(Math.max(sharedBytes, this.#shareOf(replica)));
   }
 
-  /** A vacant replica has none, so a full store gets no more tenants, and no share shrinks. */
+  /**
+   * The replica's share of the reserve. A vacant replica has none, so that a full store accepts no
+   * new keyspace, which would shrink the other shares.
+   */
   #shareOf({ machine }: Replica): number {
     if (machine.isVacant === true) return 0;
     return (this.allowanceBytes * (1 - SHARED_PART)) / Math.max(this.#holders.tenants, 1);
   }
 
-  /** The receiver's claim lasts until the snapshot is installed or has failed. */
+  /** The memory that incoming snapshots still need. Each counts while its receiver has a claim. */
   #incomingBytes(): number {
     const { host } = this.#options;
     let sum = 0;
@@ -172,7 +176,7 @@ export class MemoryAdmission {
     return sum;
   }
 
-  /** With the code of a full disk, which routers and clients of all releases handle alike. */
+  /** Uses DISK_FULL, because routers and clients of all releases already handle that code. */
   #full({ shardId }: Replica, { storeId }: MemoryLimit): MatrixError {
     const text =
       `Shard ${shardId} rejects new data because the index memory of store ${storeId} is full: ` +
@@ -196,7 +200,7 @@ export class MemoryAdmission {
   }
 }
 
-/** Spare memory counts against the other shards, but a shard may fill its own. */
+/** A replica's memory without its spare part, which it can reuse but other shards cannot. */
 function neededBytesOf(replica: Replica): number {
   return bytesOf(replica) - (replica.machine.spareBytes ?? 0);
 }

@@ -1,5 +1,5 @@
-// Adds up the memory of the replicas that report any. Every Raft response needs the sum, so a
-// replica measures only itself for that, and the others count as they were last measured.
+// Sums the memory of the replicas that report any (the holders). Every Raft response needs the sum,
+// so only the responding replica is measured again, and the others keep their last measurement.
 
 import type { Replica } from '../../shard/replica.ts';
 import type { StoreContext } from '../store-context.ts';
@@ -17,7 +17,7 @@ export class MemoryHolders {
     this.#host = host;
   }
 
-  /** Returns the replica's memory. */
+  /** Measures the replica again, and returns its memory. */
   measure(replica: Replica): number {
     this.#selectHolders();
     return this.#update(replica);

@@ -29,13 +29,13 @@ interface Deleted {
 }
 
 const WORTH_BYTES = 64 * 1024 * 1024;
-/** Beyond this many thresholds of live data, the threshold of an unsplit range grows with it. */
+/** An unsplit range's threshold grows with its live data once that exceeds this multiple of it. */
 const LIVE_FACTOR = 4;
 /** On a full disk, the threshold is divided by this factor. */
 const SHORT_FACTOR = 64;
-/** A range that is mostly deleted needs only this much, because scans step over its tombstones. */
+/** The threshold for a mostly deleted range. It is low, because scans step over the tombstones. */
 export const DEAD_BYTES_MIN = 1024 * 1024;
-/** Such a range waits this many times as long as the last compaction took. */
+/** A mostly deleted range waits this many times as long as the last compaction took. */
 const PAUSE_FACTOR = 9;
 const PAUSE_MS_MAX = 60_000;
 /** Maximum number of tracked ranges. Beyond it, all counts are reset. */
@@ -75,14 +75,14 @@ export class SpaceReclaimer {
     }
   }
 
-  /** Like `deleted`, for a range that can have gigabytes, all of which a compaction rewrites. */
+  /** Like `deleted`, but scales the threshold, because a compaction may rewrite gigabytes here. */
   deletedFromUnsplit(range: KeyRange, bytes: number, liveBytes: number): void {
     const { worthBytes = WORTH_BYTES } = this.#options;
     const scale = Math.max(1, liveBytes / (LIVE_FACTOR * worthBytes));
     this.deleted(range, bytes / scale, liveBytes / scale);
   }
 
-  /** Records an empty range that needs a compaction, whatever this process deleted from it. */
+  /** Marks an empty range for compaction, even if this process deleted nothing from it. */
   emptied(range: KeyRange): void {
     this.#deleted.delete(toHex(range.start));
     this.#dead.add(range, DEAD_BYTES_MIN);
