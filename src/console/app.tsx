@@ -28,7 +28,7 @@ export function App() {
     forgetToken();
     setEdit(undefined);
     setForm({});
-    // The fragment can name a key.
+    // Clear the URL's fragment, because it can contain the name of a key.
     history.replaceState(null, '', location.pathname);
   };
   if (form === undefined)

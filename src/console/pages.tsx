@@ -60,7 +60,7 @@ export function Pages({ themeSwitch, signOut, ...shared }: PagesProps) {
     document.title = `${SECTIONS.get(route.section) ?? 'Not found'} · MatrixKV`;
     if (shownPage.current === page) return;
     shownPage.current = page;
-    // The browser does neither of these for a change of the fragment.
+    // The browser neither moves the focus nor scrolls up when only the URL's fragment changes.
     main.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [page]);

@@ -35,7 +35,6 @@ export interface ControllerOptions
   readonly platformAssignsUserIds: boolean;
 }
 
-/** The result of a reconcile. */
 export interface ReconcileResult {
   /** Undefined if the cluster was deleted. */
   readonly status: ClusterStatus | undefined;
@@ -76,7 +75,7 @@ export class Controller {
     });
   }
 
-  /** Starts again from live objects if the caches suggest a change that they cannot justify. */
+  /** Reads the caches, but starts again from live objects if stale data could cause harm. */
   async reconcile(key: ObjectKey, { isLive = false } = {}): Promise<ReconcileResult> {
     const { kube, caches } = this.#options;
     const id = formatKey(key);
@@ -110,7 +109,7 @@ export class Controller {
     return { status, requeueAfterMs, node: trustedDatabaseOf(world)?.source };
   }
 
-  /** For the cluster's keyspaces. Undefined if the cluster does not exist or is being deleted. */
+  /** Observes a cluster for its keyspaces. Undefined if it does not exist or is being deleted. */
   async observe(key: ObjectKey): Promise<World | undefined> {
     const objects = await readObjects(this.#options.caches, key, this.#options);
     return objects && this.#observe(objects);
@@ -164,7 +163,7 @@ function mayClearDeletionFlag(objects: ClusterObjects): boolean {
   );
 }
 
-/** The caches may lack a pod that was just created, and that cannot talk to the next mode. */
+/** A mode change needs live objects: the caches may lack a new pod with an incompatible mode. */
 function mayChangeTlsMode({ tls }: World, { apply }: Plan): boolean {
   return tls !== undefined && apply.some(({ kind }) => kind === KINDS.statefulSet.kind);
 }

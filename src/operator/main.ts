@@ -26,7 +26,6 @@ import { LeaderLease } from './runtime/leader-lease.ts';
 import { WorkQueue } from './runtime/work-queue.ts';
 import { StatusGauges } from './status/status-gauges.ts';
 
-/** The timeout of one call to the API server. */
 const CALL_MS = 10_000;
 /** A signal can arrive several times, such as from the terminal and from npm. */
 const DUPLICATE_SIGNAL_MS = 1_000;

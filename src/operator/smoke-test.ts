@@ -21,10 +21,7 @@ export interface SmokeTest {
   readonly clock: Clock;
   readonly namespace: string;
   readonly name: string;
-  /**
-   * The spec of the cluster to create. If undefined, the test uses an existing cluster and keeps
-   * it.
-   */
+  /** The spec of the cluster to create. If undefined, an existing cluster is used and kept. */
   readonly spec: JsonObject | undefined;
   readonly fetch: Fetch;
   readonly timeoutMs: number;
@@ -105,7 +102,6 @@ async function removeCluster(test: SmokeTest): Promise<void> {
 }
 
 interface Wait {
-  /** The step's name, for the log. */
   readonly what: string;
   readonly until: number;
   readonly signal: AbortSignal;

@@ -11,7 +11,7 @@ import { storeToken } from './token.ts';
 export const ACCESS: PollSource<Access> = {
   async load(previous) {
     const access = accessOf((await ifSupported<Identity>('auth/whoami')) ?? { authEnabled: false });
-    // The key browser loads its keys again whenever this object is a new one.
+    // Reuse an equal object, because the key browser reloads whenever its identity changes.
     return previous && JSON.stringify(previous) === JSON.stringify(access) ? previous : access;
   },
   intervalMs: (access) => (access && !access.user ? 30_000 : 2_000),
@@ -25,7 +25,7 @@ export const WARNINGS: PollSource<readonly string[]> = {
     ]);
     return securityWarnings(status?.nodes ?? [], health);
   },
-  // The node calls every other node for the status.
+  // Poll slowly, because the node calls every other node for the status.
   intervalMs: () => 10_000,
 };
 

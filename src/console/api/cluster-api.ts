@@ -14,7 +14,7 @@ import { hasCode, request } from './request.ts';
 export interface ShardList {
   /** In key order. */
   readonly shards: readonly Shard[];
-  /** The changes of the last seconds. */
+  /** The replica changes of the last few seconds, which the replica map animates. */
   readonly changes: readonly (ReplicaChange & { readonly timeMs: number })[];
   /** Oldest first. */
   readonly loads: readonly LoadSample[];
@@ -36,7 +36,7 @@ export const TOPOLOGY: PollSource<Topology> = {
     const restore = await restoreOf(cluster, previous);
     return { ...topologyOf(cluster, stores), electedAtMs, restore };
   },
-  // Prophet visits every shard for both responses.
+  // Poll a large cluster less often, because Prophet visits every shard for both responses.
   intervalMs: (topology) => Math.max(1_000, (topology?.cluster.shards ?? 0) / 2),
 };
 
@@ -56,7 +56,7 @@ export const SHARDS: PollSource<ShardList> = {
 export const TRAFFIC: PollSource<Traffic> = {
   load: async (previous) =>
     recordTraffic(previous, { stats: await request<Stats>('stats', POLL), timeMs: Date.now() }),
-  // The node calls every other node for the response.
+  // Poll a large cluster less often, because the node calls every other node for the response.
   intervalMs: (traffic) => Math.max(1_000, 100 * (traffic?.stats.nodes.length ?? 0)),
 };
 
@@ -89,7 +89,7 @@ export function splitAt(key: Bytes): Promise<Split> {
 async function restoreOf(cluster: Cluster, previous?: Topology): Promise<Topology['restore']> {
   const known = previous?.cluster.clusterId === cluster.clusterId ? previous.restore : undefined;
   if (typeof known === 'object' && ['in-use', 'restored'].includes(known.state)) return known;
-  // The request would only time out, and delay the report of the outage.
+  // Without all leaders, the request would only time out and delay the report of the outage.
   if (!cluster.bootstrapped || cluster.shardsWithoutLeader > 0) return known;
   try {
     return await request<Restore>('restore', POLL);

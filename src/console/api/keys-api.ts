@@ -33,7 +33,7 @@ export interface Put {
   readonly value: Bytes;
   /** The version that the key must have, where 0 means absent. */
   readonly version: number;
-  /** With `keepTtl`, it is used only if the cluster is too old for that. */
+  /** With `keepTtl`, this is a fallback for a cluster that is too old to keep a TTL. */
   readonly ttlMs: number | undefined;
   /** The key keeps its TTL or lease. */
   readonly keepTtl: boolean;

@@ -24,12 +24,12 @@ interface KeyValue {
   readonly lease?: string;
 }
 
-/** As a key it is the lowest one, and as the end of a range it means none. */
+/** A zero byte in base64. To etcd it is the lowest key, and as a range end it means no limit. */
 const ZERO = 'AA==';
 
 export const KEYSPACES: PollSource<readonly Keyspace[]> = {
   load: async () => (await request<{ keyspaces: Keyspace[] }>('keyspaces')).keyspaces,
-  // The node asks a quorum of each keyspace.
+  // Poll many keyspaces less often, because the node asks a quorum of each one.
   intervalMs: (keyspaces) => Math.max(3_000, 100 * (keyspaces?.length ?? 0)),
 };
 
@@ -37,7 +37,7 @@ export function readKeyspace(name: string): Promise<Keyspace> {
   return request(`keyspaces/${name}`);
 }
 
-/** The keys have no leases, because etcd omits them together with the values. */
+/** The listed keys carry no lease ids, because etcd omits them when it omits the values. */
 export async function listKeyspaceKeys(keyspace: string, from: PageStart): Promise<KeyPage> {
   const { start, end } = rangeOfPage({ ...from, next: undefined });
   const bounds = { key: toBase64(start) || ZERO, range_end: toBase64(end) || ZERO };

@@ -7,7 +7,7 @@ export interface Lease {
   readonly id: string;
   readonly name: Bytes;
   readonly ttlMs: number;
-  /** On the browser's clock, and approximate. */
+  /** The approximate expiry time, on the browser's clock. */
   readonly expiresAtMs: number;
 }
 

@@ -71,7 +71,7 @@ export async function send(path: string, call: Call, signal: AbortSignal): Promi
     const isOutcomeUnknown = method !== 'GET' && failure.outcome !== 'not-applied';
     throw new ApiError(failure.error, { code: failure.code, isOutcomeUnknown });
   }
-  // The poll of the permissions notices a rejected token, and gets a better reason than etcd's.
+  // A rejected token is left to the permissions poll, which gets a clearer reason than etcd's.
   if (keyspace !== undefined && typeof failure?.message === 'string')
     throw new ApiError(failure.message, { code: 'ETCD', isOutcomeUnknown: false });
   throw unreachable(call, status);

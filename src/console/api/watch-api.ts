@@ -22,7 +22,7 @@ const STREAM_LENGTH_MAX = 2 * 2 ** 20;
 const SILENCE_MS_MAX = 45_000;
 const LASTING_CODES = ['UNSUPPORTED', 'TOO_LARGE', 'INVALID_ARGUMENT', 'PERMISSION_DENIED'];
 
-/** Equal ranges have equal paths. */
+/** Equal ranges have equal paths, so the path can serve as the dependency of an effect. */
 export function watchPath({ start, end }: KeyRange): string {
   return `watch?start=${toPercent(start)}&end=${toPercent(end)}&encoding=base64`;
 }

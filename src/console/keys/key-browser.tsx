@@ -60,7 +60,7 @@ function PrefixForm({ keyspace, prefix }: ListProps) {
 }
 
 function KeyList({ keyspace, list, prefix, selected, live }: ListProps) {
-  // The first keys of the pages after the first, up to the current one.
+  // A stack with the start key of each visited page, except the first page.
   const [starts, setStarts] = useState<readonly Bytes[]>([]);
   const load = useCallback(
     async () => await list({ prefix: parseKey(prefix), start: starts.at(-1) ?? new Uint8Array() }),

@@ -20,7 +20,7 @@ interface OpenKey {
 }
 
 interface KeyDetailProps {
-  /** The key in its notation. */
+  /** The key as `formatKey` writes it. */
   readonly name: string;
   readonly live: LiveView;
   readonly hasExpired: boolean;
@@ -40,7 +40,7 @@ export function KeyDetail({ name, live, hasExpired }: KeyDetailProps) {
   const entry = data?.entry;
   // The dialog keeps the version that the user saw when opening it.
   const [deleting, setDeleting] = useState<Entry>();
-  // On a narrow screen, the value is above the list.
+  // Scroll up, because a narrow screen shows the value above the list.
   useLayoutEffect(() => scrollTo(0, 0), []);
   const close = (): void => {
     setDeleting(undefined);

@@ -18,10 +18,10 @@ import { LifetimeField } from './lifetime.tsx';
 import { ValueView } from './value-view.tsx';
 
 interface Conflict {
-  /** The key in its notation. */
+  /** The key as the user typed it, in the notation of `parseKey`. */
   readonly name: string;
   readonly stored: Entry | undefined;
-  /** The last one seen, because a deleted key must not come back without its TTL. */
+  /** The key's last known lifetime, so that a deleted key is not recreated without its TTL. */
   readonly lifetime: Lifetime;
 }
 

@@ -42,7 +42,7 @@ export function useLiveKeys(): LiveKeys {
   const [key, setKey] = useState<KeyRange>();
   const refresh = useMemo(() => coalesce(reloadKeys), []);
   const [hasExpired, setExpired] = useState(false);
-  // A feed keeps the callback of the render that started it.
+  // A ref is needed, because a feed keeps the callback of the render that started it.
   const openKey = useRef<string>(undefined);
   openKey.current = key && toBase64(key.start);
   useLayoutEffect(() => setExpired(false), [openKey.current, isActive]);
@@ -83,7 +83,7 @@ export function useLiveLoad<T extends { readonly range: KeyRange }>(
     onShow(data?.range);
     return () => onShow(undefined);
   }, [data]);
-  // A failed read has no range, so no watch would repeat it.
+  // Retry on a timer, because a failed read has no range whose watch could trigger a reload.
   useLayoutEffect(() => {
     if (!isActive || error === undefined) return undefined;
     const timer = setTimeout(() => setRetries((count) => count + 1), RETRY_MS);

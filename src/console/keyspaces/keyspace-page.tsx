@@ -78,11 +78,11 @@ function RequestLimits({ keyspace }: { keyspace: Keyspace }) {
   );
 }
 
-/** `name` is the key in its notation. */
+/** `name` is the key as `formatKey` writes it. */
 function KeyspaceKey({ keyspace, name }: { keyspace: string; name: string }) {
   const load = useCallback(async () => readKeyspaceKey(keyspace, parseKey(name)), [keyspace, name]);
   const { data: entry, error, isDone } = useLoad(load, useSession().keysRevision);
-  // On a narrow screen, the value is above the list.
+  // Scroll up, because a narrow screen shows the value above the list.
   useLayoutEffect(() => scrollTo(0, 0), []);
   if (entry === undefined) {
     return (

@@ -36,7 +36,7 @@ const COLUMNS: readonly Column<Keyspace>[] = [
   },
 ];
 
-/** What all nodes together spend on a keyspace. */
+/** The resources that a keyspace uses, summed over all nodes. */
 const MEASURES = {
   'Requests/s': { field: 'requestsPerSecond', format: formatRate },
   'Thread time': {
@@ -110,7 +110,7 @@ function KeyspaceTable({ keyspaces, reported, order }: KeyspaceTableProps) {
   return <Table columns={[...COLUMNS, ...measures]} rows={rows} keyOf={({ name }) => name} />;
 }
 
-/** The index is shown only if it is about to fill before the quota. */
+/** Shows the index too, if it is at least half full and as close to its limit as the data is. */
 export function Usage({ keyspace }: { keyspace: Keyspace }) {
   const { sizeBytes, quotaBytes, indexBytes = 0, indexLimitBytes = Infinity, full = [] } = keyspace;
   const showsIndex = indexBytes / indexLimitBytes >= Math.max(0.5, sizeBytes / quotaBytes);

@@ -15,7 +15,7 @@ import { Lookup, polling } from './lookup.tsx';
 
 interface LeaseProps {
   readonly id: string;
-  /** Shows the lock of this name, in the notation of keys. */
+  /** Shows the lock with this name, given as `formatKey` writes it. */
   readonly onLock: (name: string) => void;
 }
 

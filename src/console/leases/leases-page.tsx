@@ -21,7 +21,7 @@ export function LeasesPage() {
   const mayList = covers(writable, new Uint8Array());
   const select = (lease: Lease): void => {
     setId(lease.id);
-    // On a narrow screen, the lease is above the list.
+    // Scroll up, because a narrow screen shows the lease above the list.
     scrollTo(0, 0);
   };
   return (
@@ -59,7 +59,7 @@ interface LeaseListProps {
 }
 
 function LeaseList({ prefix, selected, onSelect }: LeaseListProps) {
-  // The continuation tokens of the pages after the first, up to the current one.
+  // A stack with the continuation token of each visited page, except the first page.
   const [starts, setStarts] = useState<readonly string[]>([]);
   const source = useMemo(
     () => polling(async () => ({ ...(await listLeases(parseKey(prefix), starts.at(-1))), starts })),

@@ -15,7 +15,7 @@ interface Row {
   readonly fencingToken?: number;
 }
 
-/** The page of the key shows the whole value. */
+/** Longer values are cut off here. The Keys page shows them in full. */
 const VALUE_BYTES_SHOWN = 256;
 
 const COLUMNS: readonly Column<Row>[] = [
@@ -27,7 +27,7 @@ const COLUMNS: readonly Column<Row>[] = [
   { title: 'Fencing token', cell: ({ fencingToken }) => fencingToken, class: 'number' },
 ];
 
-/** `name` is in the notation of keys. */
+/** `name` is written like a key, in the notation of `parseKey`. */
 export function LockCard({ name, onName }: { name: string; onName: (name: string) => void }) {
   return (
     <Card

@@ -28,7 +28,7 @@ export function Lookup({ label, action, value, onSubmit }: LookupProps) {
   );
 }
 
-/** A watch does not report renewals. */
+/** Leases and locks are polled, because a watch does not report renewals. */
 export function polling<T>(load: () => Promise<T>): PollSource<T> {
   return { load, intervalMs: () => POLL_MS };
 }

@@ -42,7 +42,7 @@ export function recordLoad(
   return [...samples, { timeMs, loads }].slice(-SAMPLES_MAX);
 }
 
-/** The rows are today's shards. The load of an earlier shard is divided among those it overlaps. */
+/** The rows are the current shards. An earlier shard's load is divided among those it overlaps. */
 export function heatRows(
   shards: readonly Shard[],
   samples: readonly LoadSample[],
@@ -66,7 +66,7 @@ export function heatRows(
 
 function spanOf(shard: Shard): Span {
   if (shard.keyspace !== undefined) {
-    // The shard without a name comes last.
+    // The vacant shard, which has no keyspace name, sorts last.
     const start = KEYSPACES + (shard.keyspace || KEYSPACES);
     return { start, end: `${start}\0` };
   }

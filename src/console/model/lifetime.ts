@@ -4,7 +4,7 @@ import { parseDuration } from '../../lib/kernel/quantity.ts';
 
 /** At most one field is set. */
 export interface Lifetime {
-  /** On the browser's clock, and approximate. */
+  /** The approximate expiry time, on the browser's clock. */
   readonly expiresAtMs?: number;
   readonly isLeased?: true;
 }

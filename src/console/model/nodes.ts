@@ -29,7 +29,7 @@ export interface Topology {
   readonly restore?: Restore | 'unknown' | undefined;
 }
 
-/** Prophet counts a silent store as up for ten seconds. `mkv status` has the same limit as this. */
+/** The same limit as in `mkv status`. Prophet itself counts a silent store as up for 10 s. */
 const UNREACHABLE_MS = 3_000;
 const NAME_ORDER = new Intl.Collator('en', { numeric: true });
 

@@ -13,7 +13,7 @@ export interface PollSource<T> {
   readonly intervalMs: (data: T | undefined) => number;
 }
 
-/** The pause is at least this multiple of the time that the request took. */
+/** The pause is at least this multiple of the request's duration, capped at `BACKOFF_MS_MAX`. */
 const IDLE_RATIO = 3;
 const BACKOFF_MS_MAX = 5_000;
 

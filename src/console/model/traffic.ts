@@ -25,7 +25,7 @@ export interface Load {
 
 const HISTORY_MS = 300_000;
 const RECENT_SAMPLES = 5;
-/** An average over a longer time, as after a hidden tab, would hide what happened in it. */
+/** Longer intervals, as after a hidden tab, are skipped, because their average would hide peaks. */
 const INTERVAL_SECONDS_MAX = 30;
 
 export function recordTraffic(

@@ -66,7 +66,7 @@ export function ReplicaMap({ topology, list }: { topology: Topology; list: Shard
   );
 }
 
-/** Names each keyspace above its column. The shard for further ones has no name. */
+/** Names each keyspace above its column. The vacant shard for new keyspaces has no name. */
 function KeyspaceNames({ layout, shards }: { layout: MapLayout; shards: readonly Shard[] }) {
   const names = shards.flatMap(({ keyspace }, index) =>
     keyspace

@@ -71,7 +71,7 @@ function prevent(event: Event): void {
   event.preventDefault();
 }
 
-/** After a conflict the button overwrites, which the second half of a double click must not do. */
+/** Ignores the second click of a double click, which after a conflict would overwrite the key. */
 function preventRepeat(event: MouseEvent): void {
   if (event.detail > 1) event.preventDefault();
 }

@@ -9,7 +9,7 @@ export type Theme = 'light' | 'dark';
 export type ThemeSwitch = readonly [theme: Theme, toggle: () => void];
 
 export interface Live<T> extends Polled<T> {
-  /** True if the last attempt failed, or if the tab was hidden since. */
+  /** True if the last poll failed, or the data grew old while the tab was hidden. */
   readonly isStale: boolean;
   readonly refresh: () => void;
 }
@@ -105,7 +105,7 @@ export function useTheme(): ThemeSwitch {
   media.onchange = () => setSystemDark(media.matches);
   const system = isSystemDark ? 'dark' : 'light';
   const theme = choice === 'light' || choice === 'dark' ? choice : system;
-  // An effect would run after those of the children, which read the colours to paint canvases.
+  // Set during render: an effect would run after the children have read the canvas colours.
   if (document.documentElement.className !== theme) document.documentElement.className = theme;
   const toggle = (): void => {
     const other = theme === 'dark' ? 'light' : 'dark';

@@ -31,7 +31,7 @@ export interface Session {
 
 /** The state of the key editor. No page owns it, so it survives navigation and a new sign-in. */
 export interface Edit {
-  /** The key in its notation. */
+  /** The key as text, in the notation of `parseKey`. */
   readonly name: string;
   /** Absent for a new key. */
   readonly entry?: Entry;

@@ -119,7 +119,7 @@ async function observe(
     tenantName ? kube.get(KINDS.keyspace, { namespace, name: tenantName }) : undefined,
     hasReceipt ? kube.get(KINDS.configMap, { namespace, name: receiptName(resource) }) : undefined,
   ]);
-  // After the Jobs, so that the pod of a finished Job has its termination message.
+  // Pods are read after the Jobs, so that a finished Job's pod has its termination message.
   const pods = await kube.list(KINDS.pod, where);
   const name = cluster && nodeImageOf(cluster, imageRepository).serviceAccountName;
   const account = name ? await kube.get(KINDS.serviceAccount, { namespace, name }) : undefined;
@@ -160,7 +160,7 @@ async function writeStatus(
   for (const event of eventsOf(resource, status)) events.record(event);
 }
 
-/** A strict server-side apply answers an unknown field with 500. */
+/** 500 counts as a rejection, because a strict server-side apply returns it for unknown fields. */
 function isRejection(error: unknown): error is KubeError {
   return error instanceof KubeError && [400, 403, 422, 500].includes(error.status);
 }

@@ -7,7 +7,7 @@ import type { BackupStatus, Resource, RestoreStatus } from './resources.ts';
 
 type Status = BackupStatus & RestoreStatus;
 
-/** The condition reasons that get an event, by its type. */
+/** Maps each condition reason that causes an event to the type of that event. */
 const TYPES: ReadonlyMap<string, EventInput['type']> = new Map([
   ['Scheduled', 'Normal'],
   ['Suspended', 'Normal'],

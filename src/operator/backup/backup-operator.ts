@@ -29,7 +29,7 @@ export class BackupOperator {
     this.#options = options;
     this.#queue = new WorkQueue({
       ...options,
-      // The metrics of the queue describe clusters.
+      // This queue exports no metrics, because the queue metrics describe only clusters.
       observer: { log: options.observer.log, metrics: NOOP_OBSERVER.metrics },
       work: (item) => this.#reconcile(item),
     });
@@ -54,7 +54,7 @@ export class BackupOperator {
     }
   }
 
-  /** The pods follow the cluster's image and TLS mode, and a restore waits for the cluster. */
+  /** Requeues the cluster's resources, which depend on its image, TLS mode and availability. */
   clusterChanged(cluster: ObjectKey): void {
     for (const kind of RESOURCE_KINDS.values()) {
       for (const key of this.#watches.keysOf(kind, cluster)) this.#add(kind, key);

@@ -14,14 +14,14 @@ import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
 export interface BackupWorld<R extends Resource = Resource> {
   readonly resource: R;
   readonly cluster: MatrixKVCluster | undefined;
-  /** The object that has the name of the CronJob, Deployment or Job. It may be foreign. */
+  /** The CronJob, Deployment or Job with the expected name. It may belong to someone else. */
   readonly workload: KubeObject | undefined;
-  /** The Jobs and pods with the resource's labels. They may be foreign too. */
+  /** The Jobs and pods with the resource's labels. They too may belong to someone else. */
   readonly jobs: readonly Job[];
   readonly pods: readonly Pod[];
   /** For the backup of one keyspace: the MatrixKVKeyspace of that name. */
   readonly tenant?: KubeObject | undefined;
-  /** For a continuous backup with TLS: changes with the certificates that its pod mounts. */
+  /** For a continuous backup with TLS: a hash of the certificates that its pod mounts. */
   readonly certificatesHash?: string | undefined;
   /** For the restore of a keyspace: the record that it has already run. */
   readonly receipt?: ConfigMap | undefined;
@@ -49,14 +49,14 @@ export interface MetadataPatch {
   readonly metadata: Pick<ObjectMeta, 'annotations' | 'ownerReferences'>;
 }
 
-/** No watch reports that a pod is overdue, or that a foreign object or an obstacle has gone. */
+/** Polls, because no watch reports an overdue pod, or the end of a name conflict or rejection. */
 export const REQUEUE_BUSY_MS = 15_000;
 
 export function ownWorkloadOf({ workload, resource }: BackupWorld): KubeObject | undefined {
   return workload && isWorkloadOf(workload, resource) ? workload : undefined;
 }
 
-/** A patch and not an apply, because the pod template of a Job is immutable. */
+/** Adopts orphaned Jobs with a patch. An apply could fail on a Job's immutable pod template. */
 export function adopt(jobs: readonly Job[], owner: KubeObject): readonly MetadataPatch[] {
   const reference = { ...referenceTo(owner), controller: true };
   return jobs

@@ -13,15 +13,15 @@ import type { Failure, Success } from './resources.ts';
 
 export type JobOutcome =
   | { readonly state: 'succeeded'; readonly success: Success }
-  /** The failure of an active Job is that of an attempt. */
+  /** While the Job is active, `failure` describes an attempt that failed or cannot start. */
   | { readonly state: 'active' | 'failed'; readonly failure: Failure | undefined };
 
 type Cause = Omit<Failure, 'job'>;
 
-/** mkv has written a backup that lacks keyspaces. */
+/** mkv exits with this code when it has written a backup that lacks some keyspaces. */
 export const INCOMPLETE_EXIT_CODE = 11;
 
-/** Until then a pod may be waiting for its image, a volume or a new Node. */
+/** How long a pod may wait for its image, a volume or a new Node before that is a failure. */
 const START_MS = 120_000;
 const MESSAGE_LENGTH_MAX = 2_000;
 
@@ -50,7 +50,7 @@ export function outcomeOf(job: Job, world: BackupWorld): JobOutcome {
   return { state: 'failed', failure: { job: name, time, reason, message: explained } };
 }
 
-/** The only rule of the failure policy ends the Job of an incomplete backup. */
+/** `PodFailurePolicy` counts as success, because its only rule matches an incomplete backup. */
 function successOf(job: Job, pods: readonly Pod[]): Success | undefined {
   const failed = failedCondition(job);
   const incomplete = failed?.reason === 'PodFailurePolicy';
@@ -70,7 +70,7 @@ function successOf(job: Job, pods: readonly Pod[]): Success | undefined {
 export function cannotStart(job: Job, world: BackupWorld): boolean {
   const outcome = outcomeOf(job, world);
   if (outcome.state !== 'active' || outcome.failure?.reason !== 'PodNotStarted') return false;
-  // The failure may be that of an earlier time.
+  // The failure may come from an old status, so check that no pod has started since.
   const states = world.pods.filter((pod) => isControlledBy(pod, job)).map(stateOf);
   return !states.some((state) => state?.running || state?.terminated?.exitCode === 0);
 }
@@ -85,7 +85,7 @@ export function holding(job: Job, type: string): Condition | undefined {
   return condition?.status === 'True' ? condition : undefined;
 }
 
-/** Of several with the same time, the last one. */
+/** Returns the newest item. Of several with the same time, the last in the list wins. */
 export function latest<T extends Cause | Success>(
   items: readonly (T | undefined)[],
 ): T | undefined {
@@ -114,7 +114,7 @@ export function describeIncomplete({ job, name, missingKeyspaces = [] }: Success
   return `${subject} lacks data that could not be read: ${names}`;
 }
 
-/** Undefined until mkv has exited. */
+/** Returns mkv's exit code and JSON result, or undefined if mkv has not exited. */
 export function exitOf(
   pod: Pod,
 ): { readonly code: number; readonly result: JsonObject } | undefined {
@@ -171,7 +171,7 @@ function missingPod(job: Job, { pods, now }: Pick<BackupWorld, 'pods' | 'now'>):
   return { time, reason: 'PodNotStarted', message };
 }
 
-/** Reads the JSON that describes a backup. */
+/** Parses mkv's JSON description of a backup. Returns `{}` if a required field is missing. */
 export function backupIn(message: string | undefined): Partial<Success> {
   const result = parseObjectOrEmpty(message ?? '');
   const name = text(result, 'name');

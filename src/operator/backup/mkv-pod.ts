@@ -18,7 +18,7 @@ export interface MkvPodInput {
   readonly resource: Resource;
   readonly spec: CommonSpec;
   readonly cluster: MatrixKVCluster;
-  /** The words before the location, and the options after it. */
+  /** The command line is `mkv <command> <backup location> <options>`. */
   readonly command: readonly string[];
   readonly options: readonly string[];
   /** The command does not write to the location. */
@@ -30,7 +30,7 @@ export interface MkvPodInput {
   readonly platformAssignsUserIds: boolean;
 }
 
-/** What the pod needs to reach one thing. */
+/** What the pod needs to access the backup location, the encryption key or the cluster. */
 interface Access {
   readonly args?: readonly string[];
   readonly env?: readonly JsonObject[];
@@ -44,7 +44,10 @@ interface Mount {
 }
 
 const MOUNTS = '/mnt';
-/** No wildcard address works both with and without IPv6. mkv accepts either kind in brackets. */
+/**
+ * Metrics listen on the pod IP, because no wildcard address works both with and without IPv6. mkv
+ * accepts IPv4 and IPv6 addresses in brackets.
+ */
 const POD_IP = { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } };
 
 export function mkvPod(input: MkvPodInput): JsonObject {
@@ -92,7 +95,7 @@ export function mkvPod(input: MkvPodInput): JsonObject {
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       securityContext: podSecurity(input),
-      // The pod does not run as the nodes' ServiceAccount, which may have a workload identity.
+      // Copy the pull secrets of the nodes' ServiceAccount, but not its workload identity.
       imagePullSecrets: pullSecrets.length > 0 ? pullSecrets : input.accountPullSecrets,
       nodeSelector,
       affinity,
@@ -151,7 +154,7 @@ function bucketAccess(location: S3Location): Access {
   };
 }
 
-/** Not `envFrom`, with which the Secret could set any variable, such as NODE_OPTIONS. */
+/** Avoids `envFrom`, with which the Secret could set any variable, such as NODE_OPTIONS. */
 function credentialsIn(secret: string): readonly JsonObject[] {
   return ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map((key) => ({
     name: key,
@@ -182,7 +185,7 @@ function variable(name: string, value: string): JsonObject {
   return { name, value: literal(value) };
 }
 
-/** The kubelet would replace `$(AWS_SECRET_ACCESS_KEY)` with its value. It reads `$$` as `$`. */
+/** Escapes `$` as `$$`, or the kubelet would expand text such as `$(AWS_SECRET_ACCESS_KEY)`. */
 function literal(text: string): string {
   return text.replaceAll('$', () => '$$');
 }

@@ -9,7 +9,7 @@ import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
 
-/** Differs from that of the nodes, so that no Service, budget or policy of a cluster matches. */
+/** The name label. It differs from the nodes', so no Service, PDB or NetworkPolicy matches it. */
 const APPLICATION = 'matrixkv-backup';
 
 /** The label selector that matches the objects of all backups and restores. */

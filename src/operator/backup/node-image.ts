@@ -8,7 +8,7 @@ import { imageOf, nodeOfTemplate, podTemplate } from '../objects/pod-template.ts
 
 export function nodeImageOf(cluster: MatrixKVCluster, imageRepository: string): NodeImage {
   const spec = readSpec(cluster);
-  // The version in the spec may be mistyped, and a pod without an image blocks the schedule.
+  // Prefer the running version: a typo in the spec's would block the schedule with a stuck pod.
   const version = cluster.status?.version ?? spec.version;
   const image = imageOf({ ...spec, version }, imageRepository);
   const input = { cluster, spec, image, configHash: '', platformAssignsUserIds: false };
@@ -23,7 +23,7 @@ export function nodeImageOf(cluster: MatrixKVCluster, imageRepository: string): 
   };
 }
 
-/** Of a PodSpec or a ServiceAccount. */
+/** Returns the `imagePullSecrets` of a PodSpec or a ServiceAccount. */
 export function pullSecretsIn(object: object): readonly JsonObject[] {
   return list({ ...object }, 'imagePullSecrets').filter(isObject);
 }
@@ -32,6 +32,6 @@ export interface NodeImage {
   readonly image: string;
   readonly pullPolicy: string | undefined;
   readonly pullSecrets: readonly JsonObject[];
-  /** Kubernetes gives its pull secrets to a pod that has none. */
+  /** Kubernetes gives this ServiceAccount's pull secrets to a pod that has none. */
   readonly serviceAccountName: string;
 }

@@ -54,7 +54,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   const blocker = blockerOf(world);
   const isWritable = cluster !== undefined && blocker === undefined && typeof spec !== 'string';
   const desired = isWritable ? backupCronJob({ ...world, cluster }, spec) : undefined;
-  // Such a run would block the corrected schedule until its deadline.
+  // An outdated Job that cannot start would block the corrected schedule until its deadline.
   const superseded = own.filter(
     (job) => desired && isOutdatedRun(job, desired) && cannotStart(job, world),
   );
@@ -76,7 +76,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   const isBusy = blocker !== undefined || activeJobs.length > 0;
   const untilStaleMs = staleAt(staleness) - now;
   const ready = blocker ?? describeReady(history, { spec, resource });
-  // kstatus would otherwise wait for the next run.
+  // Without the Stalled condition, kstatus would wait for the next run.
   const isStalled = ready.reason === 'BackupFailed' && activeJobs.length === 0;
   return {
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
@@ -130,8 +130,9 @@ function describeReady(
 }
 
 /**
- * A correction must not look failed until the next run, or `helm --wait` would roll it back. Once
- * the generation is observed, Ready itself records that the failure no longer counts.
+ * Whether the failure predates the current spec. A corrected spec must not look failed until the
+ * next run, or `helm --wait` would roll it back. Once the new generation is observed, Ready=True
+ * records that the failure no longer counts.
  */
 function isOfEarlierSpec(failure: Failure, resource: MatrixKVBackup): boolean {
   const { observedGeneration, lastFailure } = resource.status ?? {};

@@ -40,7 +40,7 @@ export function planRestore(world: World): Plan {
   const { phase, observedGeneration } = resource.status ?? {};
   const isKept =
     phase === 'Completed' || observedGeneration === (resource.metadata.generation ?? 0);
-  // What the status says about an earlier spec may concern another cluster or backup.
+  // Discard the status of an earlier spec, because it may concern another cluster or backup.
   return planCurrent(isKept ? world : { ...world, resource: { ...resource, status: {} } });
 }
 
@@ -70,7 +70,7 @@ function planCurrent(world: World): Plan {
   const earlier = earlierRestore(world);
   if (earlier !== undefined) return planWith(world, earlier);
   const blocker = blockerOf(world) ?? (cluster && waitFor(cluster, resource));
-  // An error of the API server hides the Job, which may well be running.
+  // Keep the phase after an API server error, which may hide a Job that is still running.
   const phase = (world.obstacle === '' ? undefined : status.phase) ?? 'Pending';
   if (blocker !== undefined || cluster === undefined) {
     return planWith(world, { phase, complete: blocker ?? STARTING });
@@ -87,7 +87,7 @@ function planCurrent(world: World): Plan {
 
 const STARTING = no('Starting', 'the Job is being created');
 const REPLACING = no('Starting', 'the Job is being replaced, because a spec has changed');
-/** Much longer than the operator takes to observe the end of a restore. */
+/** How long to wait for the cluster to report a restore. It normally takes much less. */
 const CONFIRMATION_MS = 300_000;
 
 function missingReceipt({ resource, cluster, receipt }: World): KubeObject | undefined {
@@ -96,17 +96,17 @@ function missingReceipt({ resource, cluster, receipt }: World): KubeObject | und
   return cluster && restored && receiptOf(resource, { cluster, restored });
 }
 
-/** The result of a predecessor with the same name, if it has restored the same keyspace. */
+/** The result of an earlier resource with this name, if that has restored the same keyspace. */
 function earlierRestore({ resource, receipt }: World): Progress | undefined {
   if (keyspaceNameOf(resource) === undefined) return undefined;
   const restored = successIn(receipt?.data?.['restored'] ?? '') ?? recordedResultOf(resource);
-  // A copy under another name has the annotation too.
+  // Compare the Job's name, because a renamed copy of the resource has the annotation too.
   if (restored?.job !== workloadName(resource)) return undefined;
   const message = `nothing was changed, because this restore has already run at ${restored.completedAt}: to restore again, use another metadata.name`;
   return { phase: 'Completed', restored, complete: yes('RestoredEarlier', message) };
 }
 
-/** The next Job resumes the restore. A change of the cluster replaces only a Job that is stuck. */
+/** A replacement Job resumes the restore. A cluster change replaces only a Job that is stuck. */
 function isSuperseded(job: Job, world: World): boolean {
   const { resource, cluster } = world;
   if (!isForSpecOf(job, resource)) return true;
@@ -165,10 +165,10 @@ function failWith({ job, completedAt: time }: Success, { reason, message }: Find
   };
 }
 
-/** A Job that started earlier would use up its retries, and might not know about TLS yet. */
+/** Why the Job must wait. Started too early, it would use up its retries and might lack TLS. */
 function waitFor(cluster: MatrixKVCluster, resource: MatrixKVRestore): Finding | undefined {
   const available = conditionOf(cluster, 'Available');
-  // A cluster is not Available while any keyspace lacks its quorum.
+  // A keyspace restore skips the Available check, which fails while any keyspace lacks a quorum.
   const accepts =
     keyspaceNameOf(resource) === undefined
       ? available !== undefined && acceptsRestore(available)
@@ -195,7 +195,7 @@ function planWith(world: World, { complete, ...fields }: Progress): Plan {
   return { status, requeueAfterMs: isFinal(status) ? undefined : REQUEUE_BUSY_MS };
 }
 
-/** kstatus takes a resource for ready unless it has one of these conditions. */
+/** kstatus considers a resource ready unless it has the condition Reconciling or Stalled. */
 function describeUnfinished({ phase, complete }: Progress): Readonly<Record<string, Finding>> {
   const { reason, message } = complete;
   if (phase === 'Completed') return {};

@@ -36,7 +36,7 @@ export interface VolumeLocation {
   readonly path: string;
 }
 
-/** The fields that both kinds have. */
+/** The fields that backups and restores share. */
 export interface CommonSpec {
   readonly location: S3Location | VolumeLocation;
   readonly encryptionKey: { readonly secretName: string; readonly key: string } | undefined;
@@ -76,7 +76,7 @@ export interface KeyspaceChoice {
   readonly atRevision: number | undefined;
 }
 
-/** A completed Job. Only its pod knows the optional fields. */
+/** A completed Job. The optional fields are absent if its pod's result was lost. */
 export interface Success {
   readonly job: string;
   readonly completedAt: string;
@@ -86,7 +86,7 @@ export interface Success {
   readonly sizeBytes?: number;
   /** The backup lacks keyspaces that could not be read. */
   readonly incomplete?: boolean;
-  /** The first of them. */
+  /** The names of the first few missing keyspaces. */
   readonly missingKeyspaces?: readonly string[];
   /** The revision to which a keyspace was restored. */
   readonly revision?: number;
@@ -111,7 +111,7 @@ export interface BackupStatus extends CommonStatus {
 
 export interface RestoreStatus extends CommonStatus {
   readonly phase?: 'Pending' | 'Running' | 'Completed' | 'Failed';
-  /** When the first Job was created. A Job that is younger replaces a deleted one. */
+  /** When the first Job was created. A Job created later is the replacement of a deleted one. */
   readonly startedAt?: string;
   readonly restored?: Success;
 }

@@ -19,7 +19,7 @@ export type RestoreEffect = 'restored' | 'already-restored' | 'unconfirmed' | 'u
 /** mkv's exit codes for a missing backup, bad input, an unreachable server and denied access. */
 const REJECTIONS: ReadonlySet<number> = new Set([1, 2, 3, 8]);
 
-/** The condition Applicable, which a restore keeps once it has seen its cluster unrestored. */
+/** The condition Applicable becomes True, and stays so, once the cluster is seen unrestored. */
 export function describeApplicable({ resource, cluster }: World): Finding | undefined {
   if (keyspaceNameOf(resource) !== undefined) return undefined;
   const isApplicable =
@@ -48,7 +48,7 @@ export function effectOf(job: Job, world: World): RestoreEffect {
   const isRecreated =
     startedAt !== undefined && timeOf(startedAt) < timeOf(job.metadata.creationTimestamp);
   const rejected = exits.filter(({ code, result }) => REJECTIONS.has(code) && 'error' in result);
-  // The count includes evicted and deleted pods, which may have got to any point.
+  // `status.failed` includes evicted and deleted pods, which may have completed the restore.
   const hasLostPod = isRecreated || rejected.length < (job.status?.failed ?? 0);
   return isApplicable && hasLostPod ? 'restored' : 'already-restored';
 }

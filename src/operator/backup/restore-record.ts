@@ -19,7 +19,7 @@ export function recordResult(resource: MatrixKVRestore): readonly MetadataPatch[
   return [{ object: resource, metadata: { annotations } }];
 }
 
-/** An edited copy of a resource has the annotation too, so it counts only for the same spec. */
+/** Reads the annotation, but only for the same spec, because an edited copy carries it too. */
 export function recordedResultOf({ metadata, spec }: MatrixKVRestore): Success | undefined {
   const json = metadata.annotations?.[ANNOTATION] ?? '';
   return parseObjectOrEmpty(json)['spec'] === hashOf(spec) ? successIn(json) : undefined;

@@ -53,7 +53,7 @@ export class Schedule {
   }
 }
 
-/** Keeps `*`, because a day must match only one of its two fields unless either is `*`. */
+/** Keeps `*`, because cron ORs the day of the month and of the week unless one of them is `*`. */
 function expand(text: string, field: Field): string {
   const items = text.split(',');
   const values = items.flatMap((item) => valuesOf(item, field));

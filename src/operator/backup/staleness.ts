@@ -16,7 +16,7 @@ export interface StalenessInput extends Pick<BackupStatus, 'lastBackup' | 'lastF
   readonly now: number;
 }
 
-/** The time that Kubernetes gets to create the Job of a scheduled time. */
+/** How long Kubernetes may take to create a Job after its scheduled time. */
 const GRACE_MS = 60_000;
 export const CLUSTER_STOPPED = no(
   'ClusterStopped',
@@ -34,7 +34,7 @@ export function describeStaleness(input: StalenessInput): Finding {
       ? yes('MissedSchedule', `two scheduled times have passed without a backup ${since}`)
       : no('UpToDate', `fewer than two scheduled times were missed ${since}`);
   }
-  // With a weekly schedule, wrong credentials would otherwise go unnoticed for two weeks.
+  // A failed first Job counts at once, or a weekly schedule would hide it for two weeks.
   const hasFailed =
     lastFailure !== undefined && !activeJobs.some((job) => job.metadata.name === lastFailure.job);
   return isLate || hasFailed
@@ -49,6 +49,6 @@ export function staleAt({ spec, lastBackup, createdAt, activeJobs }: StalenessIn
   const isRunning = activeJobs.some(
     ({ metadata }) => timeOf(metadata.creationTimestamp) < second + GRACE_MS,
   );
-  // A run that started in time may still succeed, but it gets no longer than the next time.
+  // A Job that started in time may still succeed: wait until its timeout or the next scheduled run.
   return isRunning ? Math.min(second + spec.timeoutMs, schedule.next(second)) : second + GRACE_MS;
 }

@@ -25,12 +25,12 @@ type Input = Omit<MkvPodInput, 'spec' | 'command' | 'options' | 'isReadOnly'>;
 /** On the Job of a restore: the hash of the resource's spec. */
 const REQUEST_ANNOTATION = 'matrixkv.io/request-hash';
 
-/** On the pod of a continuous backup, which reads its certificates only when it starts. */
+/** Restarts the pod of a continuous backup for new certificates, which it reads only at start. */
 const CERTIFICATES_ANNOTATION = 'matrixkv.io/certificates-hash';
 
-/** The schedule is the real retry. */
+/** Few retries are needed, because the next scheduled run tries again. */
 const BACKUP_RETRIES = 2;
-/** Each lost pod counts. The pauses between the attempts add up to about ten minutes. */
+/** A lost pod also uses up a retry. The backoffs add up to about ten minutes. */
 const RESTORE_RETRIES = 6;
 
 export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
@@ -56,7 +56,7 @@ export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
         spec: {
           activeDeadlineSeconds: spec.timeoutMs / 1000,
           backoffLimit: BACKUP_RETRIES,
-          // The backup exists, and each retry would push an older one out of the retention.
+          // Never retry an incomplete backup: each retry would push an old one out of retention.
           podFailurePolicy: { rules: [{ action: 'FailJob', onExitCodes }] },
           template,
         },
@@ -87,7 +87,7 @@ export function followerDeployment(
     spec: {
       replicas: spec.isSuspended ? 0 : 1,
       selector: { matchLabels: labelsOf(input.resource) },
-      // The old pod releases its volume. Recreate would also wait for one on an unreachable Node.
+      // The old pod must release its volume. Recreate would hang on a pod of an unreachable Node.
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
       template,
     },
@@ -101,7 +101,7 @@ function backupOptions({ keep, rate, keyspace }: SharedBackupSpec): readonly str
 /** The Job has no deadline, because it blocks nothing and may wait for a Secret or a volume. */
 export function restoreJob(input: Input, spec: RestoreSpec): KubeObject {
   const options = [
-    // A pod may be lost between the end of the restore and its own exit.
+    // A retry must succeed if the previous pod was lost just after it finished the restore.
     '--skip-if-restored',
     ...option('backup', spec.backup),
     ...option('versions-above', spec.versionsAbove),
@@ -132,7 +132,7 @@ function option(name: string, value: string | number | undefined): readonly stri
   return value === undefined ? [] : [`--${name}=${value}`];
 }
 
-/** Whether a restore's Job has the current spec. One without a hash predates every change. */
+/** Whether a restore's Job has the current spec. A Job without a hash matches only generation 1. */
 export function isForSpecOf({ metadata }: Job, resource: Resource): boolean {
   const hash = metadata.annotations?.[REQUEST_ANNOTATION];
   return hash === undefined

@@ -20,7 +20,7 @@ export function belongsTo(
     : isControlledBy(object, owner);
 }
 
-/** For the kinds that the operator creates. */
+/** Whether an object of a kind that the operator creates belongs to this cluster. */
 export function isOwnObject(object: KubeObject, cluster: MatrixKVCluster): boolean {
   return belongsTo(object, { owner: cluster, labels: instanceLabels(cluster) });
 }
@@ -38,8 +38,8 @@ export function isOwnClaim(claim: KubeObject, cluster: MatrixKVCluster): boolean
 }
 
 /**
- * For a pod with the cluster's labels. Any pod may have those, such as that of a user's Job, and a
- * deleted cluster's pods may still run.
+ * Whether a pod with the cluster's labels runs one of its nodes. Any pod may have those labels,
+ * such as that of a user's Job, and a deleted cluster's pods may still run.
  */
 export function isOwnPod(
   pod: KubeObject,

@@ -30,7 +30,7 @@ export function clusterNameOf({ spec = {} }: KubeObject & { readonly spec?: Json
   return text(spec, 'cluster') ?? '';
 }
 
-/** Only the CRD of a keyspace accepts `NAMESPACE/NAME`. */
+/** Resolves `spec.cluster`. Only a keyspace may name another namespace, as `NAMESPACE/NAME`. */
 export function clusterKeyOf(resource: KubeObject): ObjectKey {
   const { name, namespace = resource.metadata.namespace } = parseKey(clusterNameOf(resource));
   return { namespace, name };

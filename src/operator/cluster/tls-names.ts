@@ -22,20 +22,20 @@ export const TLS_ANNOTATIONS = {
   generation: 'matrixkv.io/authority-generation',
   /** On a certificate's Secret: the hash of its `CertificateProfile`. */
   profile: 'matrixkv.io/profile-hash',
-  /** On the trust ConfigMap: `spec.tls`, which pods depend on for a while after its removal. */
+  /** On the trust ConfigMap: a copy of `spec.tls`, which pods still need after its removal. */
   spec: 'matrixkv.io/tls-spec',
 } as const;
 
-/** On a cluster that has had a MatrixKVKeyspace. Other clusters keep their node certificate. */
+/** Marks a cluster that has had a MatrixKVKeyspace. Only its certificate gets keyspace names. */
 export const KEYSPACES_ANNOTATION = 'matrixkv.io/keyspaces';
 
-/** The name label of a keyspace's objects. No cluster takes them for its own. */
+/** The name label of a keyspace's objects. It differs from a cluster's, so none adopts them. */
 export const KEYSPACE_APPLICATION = 'matrixkv-keyspace';
 
-/** How many keyspaces get short names. Clients reject a certificate chain above about 64 KiB. */
+/** Limits keyspace names in the node certificate: clients reject a chain above about 64 KiB. */
 export const KEYSPACE_SERVICES_MAX = 200;
 
-/** Pod names are added in steps, so that few changes of the scale need a new certificate. */
+/** The node certificate lists pod names in blocks of this size, so scaling rarely reissues it. */
 const POD_NAMES_STEP = { prophet: 5, data: 10 } as const;
 
 export interface CertificateProfile {
@@ -53,12 +53,12 @@ export function secretName({ metadata }: MatrixKVCluster, holder: Holder | 'ca')
   return `${metadata.name}-${holder}`;
 }
 
-/** cert-manager writes this Secret. No pod mounts it, because its ca.crt changes in one step. */
+/** cert-manager writes this Secret. No pod mounts it, because its ca.crt changes abruptly. */
 export function issuedSecretName(cluster: MatrixKVCluster, holder: Holder): string {
   return `${secretName(cluster, holder)}-issued`;
 }
 
-/** The NetworkPolicy and the PodMonitor. Users often give their own the name of the cluster. */
+/** Names the NetworkPolicy and the PodMonitor. The suffix avoids a clash with the user's own. */
 export function nodesObjectName({ metadata }: MatrixKVCluster): string {
   return `${metadata.name}-nodes`;
 }
@@ -107,7 +107,10 @@ function hostsOf(cluster: MatrixKVCluster): readonly string[] {
   return [name, peers, ...qualified, ...keyspaces, 'localhost', '127.0.0.1'];
 }
 
-/** Node.js and OpenSSL match no wildcard against a name with fewer than three labels. */
+/**
+ * Lists short names one by one, because Node.js and OpenSSL match no wildcard against a name with
+ * fewer than three labels.
+ */
 function shortHostsOf(
   cluster: MatrixKVCluster,
   keyspaceServices: readonly string[],

@@ -3,7 +3,7 @@
 import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import { count, duration, fail, HOUR_MS, list, part, text } from './spec-fields.ts';
 
-/** From the weakest to the strongest. Nodes can communicate only with the same or a neighbour. */
+/** From the weakest to the strongest. Two nodes can communicate only in equal or adjacent modes. */
 export const TLS_MODES = ['Off', 'Prefer', 'Require'] as const;
 export type TlsMode = (typeof TLS_MODES)[number];
 

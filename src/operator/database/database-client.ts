@@ -119,7 +119,7 @@ export class DatabaseClient {
     await this.request(node, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
   }
 
-  /** `force` asserts that the members' configuration has `--join`. */
+  /** `force` tells Prophet that all members are configured with `--join`. */
   async addMember(
     node: NodeEndpoint,
     body: { readonly name: string; readonly address: string; readonly force: boolean },
@@ -173,7 +173,7 @@ export class DatabaseClient {
   }
 }
 
-/** For a status. A local port would differ each time, and every change causes a reconcile. */
+/** Omits the local port, which differs each time, because each status change causes a reconcile. */
 export function describeFailure(error: unknown): string {
   return reasonOf(error).replace(/ - Local \(.*?\)/, '');
 }

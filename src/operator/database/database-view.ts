@@ -31,7 +31,7 @@ export interface NodeReport {
   readonly authorities: readonly string[];
 }
 
-/** `name` is the pod's. `address` is also empty for a store that was abandoned in a recovery. */
+/** `name` is the pod's name. A store that was abandoned in a recovery has an empty `address`. */
 export interface StoreView
   extends Pick<ListedStore, 'id' | 'name' | 'address' | 'leaders' | 'shards' | 'blockedBy'> {
   readonly state: StoreState;
@@ -126,10 +126,7 @@ export function readReport({ auth, tls }: NodeHealth): NodeReport {
   return { supportsAuth: auth !== undefined, fingerprint, authorities };
 }
 
-/**
- * A pod may have had several stores. Returns the newest one that is not removed, or else the newest
- * one.
- */
+/** Returns the pod's newest store, preferring one that is not removed. A pod may have several. */
 export function storeOf(database: DatabaseView, pod: string): StoreView | undefined {
   const own = database.stores.filter(({ name }) => name === pod).sort((a, b) => b.id - a.id);
   return own.find(({ state }) => state !== 'Removed') ?? own[0];

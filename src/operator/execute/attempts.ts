@@ -7,7 +7,7 @@ import { nextBackoffMs } from '../../lib/retry/backoff.ts';
 
 const BACKOFF_FIRST_MS = 2_000;
 const BACKOFF_MS_MAX = 300_000;
-/** An action whose retry is this late is no longer planned. The next failure drops its entry. */
+/** An action that is this overdue for its retry is no longer planned, so `failed` drops it. */
 const ABANDONED_MS = 3_600_000;
 
 interface Failure {

@@ -7,7 +7,7 @@ import type { RetentionAction } from '../model/actions.ts';
 import { RETAIN_CLAIMS } from '../objects/desired.ts';
 import { deletesClaims, wantsVolumesDeleted } from '../policies/retain-claims.ts';
 
-/** False when the cache was stale. The watch event for that change triggers another reconcile. */
+/** Returns false if the cache was stale. The pending watch event then triggers a reconcile. */
 export async function changeRetention(
   action: RetentionAction,
   cluster: MatrixKVCluster,
@@ -41,8 +41,9 @@ export async function changeRetention(
 }
 
 /**
- * A reference to a deleted cluster deletes the PVC at once, so the cache is not trusted. After this
- * read, the status field makes the admission policy reject a deletion under `Retain`.
+ * Reads the live cluster, because an owner reference to a deleted one deletes the PVC at once.
+ * After this read, `status.volumesDeletedWithCluster` makes the admission policy reject the
+ * cluster's deletion under `Retain`.
  */
 async function mayOwnClaims(cluster: MatrixKVCluster, kube: KubeClient): Promise<boolean> {
   const live: MatrixKVCluster | undefined = await kube.get(KINDS.cluster, keyOf(cluster));

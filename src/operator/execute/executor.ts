@@ -85,7 +85,7 @@ export class Executor {
     return obstacles.filter((text) => text !== '');
   }
 
-  /** Returns the obstacles, like `execute`. */
+  /** Runs the PVC retention actions. Returns a message for each one that failed. */
   async retain(
     actions: readonly RetentionAction[],
     cluster: MatrixKVCluster,
@@ -136,7 +136,7 @@ export class Executor {
     events.record({ about: cluster, type: 'Normal', reason, message, action: reason });
   }
 
-  /** Returns the obstacle, or '' if there is none. `run` resolves with why it was blocked. */
+  /** Returns why the step failed or was blocked, or ''. `run` may resolve with such a reason. */
   async #attempt(
     cluster: MatrixKVCluster,
     what: string,

@@ -72,7 +72,7 @@ export async function writeObject(
   return kube.apply({ ...desired, metadata: { ...desired.metadata, uid } });
 }
 
-/** The version keeps a successor with the same name from inheriting this status. */
+/** The resourceVersion precondition keeps this status off a new object with the same name. */
 export async function applyStatus(kube: KubeClient, of: KubeObject, status: object): Promise<void> {
   const { apiVersion, kind } = of;
   const { name, namespace = 'default', resourceVersion = '' } = of.metadata;
@@ -80,7 +80,7 @@ export async function applyStatus(kube: KubeClient, of: KubeObject, status: obje
   await kube.apply(object, { subresource: 'status' });
 }
 
-/** The uid protects a successor with the same name. */
+/** The uid precondition protects a new object with the same name. */
 export async function deleteObject(kube: KubeClient, object: KubeObject): Promise<void> {
   await kube.delete(kindOf(object), keyOf(object), { uid: object.metadata.uid ?? '' });
 }

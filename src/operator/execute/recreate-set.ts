@@ -17,7 +17,7 @@ interface Options {
   readonly cluster: MatrixKVCluster;
 }
 
-/** The garbage collector releases the pods of a StatefulSet before it disappears. */
+/** How long the garbage collector may take to orphan the pods and remove the StatefulSet. */
 const DELETION_MS_MAX = 30_000;
 const DELETION_POLL_MS = 100;
 
@@ -28,10 +28,10 @@ export async function recreateSet(desired: StatefulSet, options: Options): Promi
   const read = (): Promise<StatefulSet | undefined> => kube.get(KINDS.statefulSet, keyOf(desired));
   const live = await read();
   if (!live || !isOwnObject(live, cluster) || !changesClaimTemplate(live, desired)) return false;
-  // Without the fields that others have added to the pod template, all pods would restart.
+  // Reuse the live pod template: without the fields that others added, all pods would restart.
   const template = specHashOf(live) === specHashOf(desired) ? live.spec?.template : undefined;
   const successor = { ...desired, spec: { ...desired.spec, ...(template && { template }) } };
-  // Without a StatefulSet, no lost pod would return.
+  // Validate before the deletion, because without a StatefulSet no lost pod would be recreated.
   await kube.create(successor, { isDryRun: true }).catch((error: unknown) => {
     if (!(error instanceof KubeError) || error.reason !== 'AlreadyExists') throw error;
   });
@@ -47,7 +47,7 @@ export async function recreateSet(desired: StatefulSet, options: Options): Promi
   return true;
 }
 
-/** The pods have no owner for a moment, in which Argo CD could prune them all. */
+/** Annotates the pods so that Argo CD does not prune them while they briefly have no owner. */
 async function protectPods(set: StatefulSet, kube: KubeClient): Promise<void> {
   const where = { namespace: set.metadata.namespace, labelSelector: ALL_CLUSTERS };
   const { items } = await kube.list(KINDS.pod, where);

@@ -57,7 +57,7 @@ export async function configureKeyspace(
   await database.request(node, { method: 'POST', path, body: { ...settings } });
 }
 
-/** One request, because the authority's certificates may do everything without authentication. */
+/** Also enables auth in the same request: without it, the CA's certificates could do anything. */
 export function trustAuthority(target: KeyspaceTarget, pem: string): Promise<void> {
   return configureKeyspace(target, { clientAuthorities: pem, authEnabled: true });
 }
@@ -78,10 +78,10 @@ export async function grantUser(
   await database.request(node, { method: 'POST', path: holder, body: { roles: [user] } });
 }
 
-/** An unavailable keyspace delays only the removal of its authority, which therefore comes last. */
+/** Revokes the client CA last, because only that step needs the keyspace to be available. */
 export async function revokeUsers(target: KeyspaceTarget, users: readonly string[]): Promise<void> {
   if (users.length > 0 && crossNamespaceKeyOf(target.keyspace) !== undefined) {
-    // A tenant can fill the access policy, and this makes room for the marker.
+    // Delete the roles first to make room for the marker user: a tenant can fill the policy.
     for (const user of users) await deleteFromPolicy(target, `roles/${user}`);
     await createUser(target, markerUserOf(target.keyspace));
   }
@@ -98,7 +98,7 @@ export async function closeKeyspace(target: KeyspaceTarget): Promise<void> {
   await configureKeyspace(target, settings).catch(ignoreNotFound);
 }
 
-/** The user is deleted last, because a later reconcile finds unfinished work by it. */
+/** Deletes the role first, because a later reconcile finds unfinished work through the user. */
 export async function deleteUser(target: KeyspaceTarget, user: string): Promise<void> {
   for (const item of [`roles/${user}`, `users/${user}`]) await deleteFromPolicy(target, item);
 }

@@ -62,14 +62,14 @@ export interface KeyspaceControllerOptions {
   readonly database: DatabaseClient;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly gauges: Pick<StatusGauges, 'replace'>;
-  /** From the cache. It sends no request, and reports nothing about the cluster. */
+  /** Reads from the cache, so it sends no request and reports nothing about the cluster. */
   readonly readCluster: (key: ObjectKey) => Promise<MatrixKVCluster | undefined>;
   /** Returns undefined if the cluster does not exist or is being deleted. */
   readonly observeCluster: (key: ObjectKey) => Promise<World | undefined>;
 }
 
 interface Context extends KeyspaceControllerOptions {
-  /** Replaced after a change of its metadata, because the next write needs its version. */
+  /** Replaced after each metadata patch, because the next write needs the new resourceVersion. */
   resource: MatrixKVKeyspace;
   /** The condition `Full`, as far as this reconcile has observed it. */
   full: Finding;
@@ -78,7 +78,7 @@ interface Context extends KeyspaceControllerOptions {
 const REQUEUE_BUSY_MS = 10_000;
 /** Long, because each reconcile wakes a hibernating keyspace. */
 const REQUEUE_IDLE_MS = 5 * MINUTE_MS;
-/** Kamaji signs for ten years at any time, and does not notice that an authority expires. */
+/** Very long, because Kamaji always signs for ten years and ignores the expiry of its CA. */
 const CLIENT_AUTHORITY_LIFETIME_MS = 100 * 365 * 24 * HOUR_MS;
 
 /** Returns the time until the next reconcile, or undefined if the resource needs none. */
@@ -111,7 +111,7 @@ export async function reconcileKeyspace(
   return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
 }
 
-/** To a namespace that it does not allow, a cluster does not exist, whatever its state. */
+/** A cluster that does not allow the resource's namespace counts as missing, whatever its state. */
 async function findCluster(context: Context): Promise<World | undefined> {
   const { resource } = context;
   const key = clusterKeyOf(resource);
@@ -133,7 +133,7 @@ function describeNotFound(resource: MatrixKVKeyspace): Finding {
   return no('ClusterNotFound', `MatrixKVCluster ${clusterNameOf(resource)} does not exist${other}`);
 }
 
-/** Without a finding, the resource is gone and its series is removed. */
+/** Sets the readiness gauge. An undefined `ready` removes it, because the resource is gone. */
 function exportReady(
   key: ObjectKey,
   {
@@ -159,7 +159,7 @@ async function provide(cluster: World | undefined, context: Context): Promise<Fi
   context.full = fullConditionOf(world);
   const { actions, problem } = planKeyspace(world);
   for (const action of actions) await execute(action, { cluster, context });
-  // The Secret appears after the keyspace, so clients may have used one that is now gone.
+  // The Secret is written after the keyspace, so it shows that an earlier keyspace was lost.
   if (world.secret !== undefined && actions.some(({ type }) => type === 'create')) {
     const message =
       'the keyspace was missing, and is now empty: to get its data back, apply a MatrixKVRestore with replace';
@@ -178,7 +178,10 @@ async function provide(cluster: World | undefined, context: Context): Promise<Fi
   );
 }
 
-/** Returns why the resource must stay. Garbage collection removes its objects afterwards. */
+/**
+ * Revokes access and removes the finalizer, or returns why it cannot yet. Garbage collection then
+ * removes the resource's objects.
+ */
 async function finalize(
   cluster: World | undefined,
   context: Context,
@@ -188,7 +191,7 @@ async function finalize(
       return no('Revoking', describeUnavailable(cluster).message);
     }
     const target = targetOf(cluster, context);
-    // An interrupted grant leaves a role without a user.
+    // Always include the resource's own user, because an interrupted grant leaves only its role.
     const own = newUserOf(context.resource);
     const users = new Set([own, ...(await readUsers(target)).map(({ name }) => name)]);
     await revokeUsers(target, [...users]);
@@ -247,7 +250,7 @@ async function execute(
   }
 }
 
-/** After an interruption, the next reconcile finds the user, and replaces the authority. */
+/** Creates the CA's user first, so that an interrupted attempt is found and its CA replaced. */
 async function createClientAuthority(cluster: World, context: Context): Promise<void> {
   const { resource, clock } = context;
   // The common name selects the keyspace. Kamaji 1.0 signs only with RSA.

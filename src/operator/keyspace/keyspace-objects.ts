@@ -42,7 +42,7 @@ export function serviceOf({ resource, cluster }: KeyspaceInput): KubeObject {
   return owned(resource, { kind: KINDS.service, body: { spec } });
 }
 
-/** Without authorities, the endpoint is in plain text. The type is Opaque, because it is fixed. */
+/** Without `ca`, the endpoint is plain HTTP. The type is always Opaque, because it is immutable. */
 export function secretOf(resource: KubeObject, ca?: string): Secret {
   const endpoints = `${ca === undefined ? 'http' : 'https'}://${addressOf(resource)}`;
   const data = { endpoints: encode(endpoints), ...(ca && { [TLS_KEYS.ca]: encode(ca) }) };
@@ -54,7 +54,7 @@ export function withKeyPair(secret: Secret, { cert, key }: KeyPair): Secret {
   return { ...secret, data: { ...secret.data, ...pair } };
 }
 
-/** Kamaji signs with the first certificate of one file, and verifies the nodes with all of them. */
+/** Puts the client CA first: Kamaji signs with the first entry, and verifies nodes with all. */
 export function authoritySecretOf(
   { resource, cluster }: KeyspaceInput,
   { cert, key }: KeyPair,
@@ -80,7 +80,10 @@ export function clientProfileOf(input: UserInput, tls: TlsSpec): CertificateProf
   return { commonName, uri, hosts: [], durationMs: tls.durationMs };
 }
 
-/** A Service selects no pods in another namespace. There, the certificate selects the keyspace. */
+/**
+ * Another namespace uses the cluster's Service, because a Service selects pods only in its own
+ * namespace. The client certificate then selects the keyspace.
+ */
 function addressOf(resource: KubeObject): string {
   if (!isCrossNamespace(resource)) return `${hostOf(resource)}:${ETCD_PORT}`;
   const { name, namespace } = clusterKeyOf(resource);

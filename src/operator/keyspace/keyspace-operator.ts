@@ -43,7 +43,7 @@ export class KeyspaceOperator {
     });
     this.#queue = new WorkQueue({
       ...options,
-      // The metrics of the queue describe clusters.
+      // This queue exports no metrics, because the queue metrics describe only clusters.
       observer: { log: options.observer.log, metrics: NOOP_OBSERVER.metrics },
       work: async (key) => {
         const delayMs = await reconcileKeyspace(parseKey(key), common);
@@ -69,7 +69,7 @@ export class KeyspaceOperator {
     for (const key of this.#watches.keysOf(KINDS.keyspace, keyOf(change.cluster))) this.#add(key);
   }
 
-  /** For a node that has just responded to the reconcile of its cluster. */
+  /** Runs the cluster-wide keyspace checks through a node that has just responded. */
   checkCluster(cluster: ObjectKey, node: NodeEndpoint): void {
     void this.#revoker.check(cluster, node);
     void this.#checkFullness(cluster, node);
@@ -80,8 +80,8 @@ export class KeyspaceOperator {
   }
 
   /**
-   * Reconciles the keyspaces that have become full, or no longer are. One request covers all of a
-   * cluster, and wakes none. Never rejects.
+   * Requeues the keyspaces whose `Full` condition is outdated. One request covers all keyspaces of
+   * a cluster, and wakes none of them from hibernation. Never rejects.
    */
   async #checkFullness(cluster: ObjectKey, node: NodeEndpoint): Promise<void> {
     const resources = this.#watches.resourcesOf(KINDS.keyspace, cluster);

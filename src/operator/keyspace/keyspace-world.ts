@@ -12,7 +12,7 @@ export interface KeyspaceInput {
   readonly cluster: World;
 }
 
-/** The objects have the names that the resource needs, and may be foreign. */
+/** The objects are looked up by name, so they may belong to someone else. */
 export interface KeyspaceWorld extends KeyspaceInput {
   readonly service: KubeObject | undefined;
   readonly secret: Secret | undefined;
@@ -20,9 +20,9 @@ export interface KeyspaceWorld extends KeyspaceInput {
   readonly certificate: Certificate | undefined;
   /** cert-manager's Secret. It is read only if the cluster has an issuer. */
   readonly issued: Secret | undefined;
-  /** What the cluster stores, or why it cannot say. */
+  /** What the cluster stores for this keyspace, or why that could not be read. */
   readonly stored: Stored | Finding;
-  /** What lacks the Service's name: the node certificate or a pod. '' if nothing does. */
+  /** The node Secret or pod whose certificate lacks the Service's name, or '' if there is none. */
   readonly lacksHost: string;
 }
 

@@ -54,7 +54,7 @@ export async function observeKeyspace(
   return { ...input, service, secret, authoritySecret, certificate, issued, stored, lacksHost };
 }
 
-/** For a cluster whose nodes give no view. */
+/** The Ready condition of a keyspace whose cluster does not respond. */
 export function describeUnavailable({ cluster }: World): Finding {
   const { name, namespace = 'default' } = cluster.metadata;
   const message = `the cluster does not respond: see kubectl describe mkv -n ${namespace} ${name}`;
@@ -67,13 +67,13 @@ async function observeStored(
 ): Promise<KeyspaceWorld['stored']> {
   const view = trustedDatabaseOf(cluster);
   if (view === undefined) return describeUnavailable(cluster);
-  // Earlier nodes do not select a keyspace by its certificate.
+  // Another namespace needs a newer version, which selects the keyspace by client certificate.
   const version = isCrossNamespace(resource) ? KEYSPACE_AUTH_VERSION : KEYSPACE_VERSION;
   if ((view.clusterVersion ?? 0) < version) {
     const message = `the keyspace needs cluster version ${version}: raise spec.version of the cluster, and wait until all nodes run it`;
     return no('ClusterVersionTooLow', message);
   }
-  // The backup may bring the keyspace.
+  // Wait for a restore of the cluster, because its backup may contain the keyspace.
   const restore = describeRestore(cluster);
   if (restore !== undefined) return no('ClusterNotAvailable', restore.message);
   const target = { database, node: view.source, keyspace: storedNameOf(resource) };
@@ -87,12 +87,12 @@ async function findWithoutHost(
   const name = secretName(cluster.cluster, 'node');
   const secret = await kube.get(KINDS.secret, { namespace: resource.metadata.namespace, name });
   const [certificate] = certificatesIn(keyPairIn(secret).cert);
-  // The short name is the last to arrive, unless the certificate has no place for it.
+  // Check the short name, which is added last, unless the certificate's list is full.
   const listed = cluster.tls?.keyspaceServices ?? [];
   const isListed = listed.length < KEYSPACE_SERVICES_MAX || listed.includes(objectName(resource));
   const host = isListed ? objectName(resource) : hostOf(resource);
   if (certificate?.checkHost(host, { subject: 'never' }) === undefined) return `Secret ${name}`;
-  // Any certificate with the name will do, because each new keyspace replaces the newest one.
+  // Check the name, not the fingerprint, because each new keyspace reissues the certificate.
   const source = trustedDatabaseOf(cluster)?.source.tls;
   const tls = source && { ...source, host };
   for (const { metadata, status } of podsOf(cluster, 'data').filter(isReady)) {

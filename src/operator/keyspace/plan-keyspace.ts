@@ -45,12 +45,12 @@ export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   // A renewal must not wait for the nodes.
   if (publishedLeafOf(world) !== undefined)
     return { actions: [...secret.actions, ...others], problem };
-  // A pod that mounts a new Secret then starts when it can connect, instead of crashing until then.
+  // A new Secret comes last, so a pod that mounts it waits to start instead of crash-looping.
   const last = problem === undefined ? secret.actions : [];
   return { actions: [...others, ...last], problem };
 }
 
-/** The keyspace is still ready, because its clients can read the key, and write all others. */
+/** Only a warning: clients can still read the oversized key, and write all other keys. */
 export function describeOversizedKey({ stored }: KeyspaceWorld): string | undefined {
   const bytes = 'users' in stored ? stored.keyspace?.oversizedPutBytes : undefined;
   if (bytes === undefined) return undefined;
@@ -99,7 +99,7 @@ function planService(world: KeyspaceWorld): readonly KeyspaceAction[] {
 function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): KeyspacePlan {
   const { resource, cluster } = world;
   const user = userOf(world);
-  // Such users outlive a restore, a removed finalizer, or a cluster that kept its volumes.
+  // Old users can outlive a restore, a removed finalizer, or a cluster that kept its volumes.
   const earlier = users.filter(({ name }) => name !== user && !isAuthorityUser(name));
   const actions = earlier.map(({ name }): KeyspaceAction => ({ type: 'revoke', user: name }));
   if (clientTlsOf(cluster) !== undefined) {
@@ -124,7 +124,7 @@ function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): Keyspace
   return { actions };
 }
 
-/** A cap lowers the quota instead of stopping the resource, so it applies to existing ones too. */
+/** A quota above the namespace's cap is lowered, not rejected, so existing keyspaces obey too. */
 function cappedSettingsOf(
   world: KeyspaceWorld,
   keyspace: Stored['keyspace'],
@@ -140,7 +140,7 @@ function quotaCapOf({ resource, cluster }: KeyspaceWorld): number {
   return findAllowed(cluster.cluster, resource.metadata.namespace)?.quotaBytesMax ?? Infinity;
 }
 
-/** A running client would take an empty keyspace for the deletion of all its keys. */
+/** A lost keyspace is not recreated, because clients would see all their keys as deleted. */
 function describeLoss({ resource, cluster }: KeyspaceWorld): Finding | undefined {
   const { name, namespace = 'default', annotations } = resource.metadata;
   const uid = annotations?.[STORED_IN];

@@ -29,7 +29,7 @@ import {
 import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld } from './keyspace-world.ts';
 import { issuedName, objectName } from './resource.ts';
 
-/** Undefined if clients should use plain text, which they do while the mode passes through Off. */
+/** Undefined if clients should use plain text: no pod requires TLS, and some are or will be Off. */
 export function clientTlsOf(cluster: World): TlsState | undefined {
   const modes = modesInUse(cluster);
   const isUsed = modes.includes('Require') || (!!cluster.spec.tls && !modes.includes('Off'));
@@ -74,7 +74,7 @@ export function planSecret(world: KeyspaceWorld): KeyspacePlan {
   return { actions, problem: no('CertificateNotIssued', cause) };
 }
 
-/** The requests to cert-manager. */
+/** Plans the changes to cert-manager's Certificate and to the Secret that it issues. */
 export function planIssuer(world: KeyspaceWorld): readonly KeyspaceAction[] {
   const { cluster, certificate, issued } = world;
   const tls = clientTlsOf(cluster);

@@ -25,7 +25,7 @@ export type Named = Pick<KubeObject, 'metadata'>;
 /** Holds a deleted resource until its users are deleted. */
 export const FINALIZER = 'matrixkv.io/revoke-access';
 
-/** The uid of the cluster that has had the keyspace. A user removes it to get an empty one. */
+/** Holds the uid of the cluster that stored the keyspace. Removing it allows a new, empty one. */
 export const STORED_IN = 'matrixkv.io/stored-in';
 
 /** The label selector that matches the objects of all keyspaces. */
@@ -57,7 +57,7 @@ export function isObjectOf(object: KubeObject, resource: KubeObject): boolean {
   return belongsTo(object, { owner: resource, labels: labelsOf(resource) });
 }
 
-/** The Service, the Secret and the Certificate. Nodes select the keyspace by this name. */
+/** Names the Service, the Secret and the Certificate. Nodes select the keyspace by this name. */
 export function objectName({ metadata }: Named): string {
   return `${metadata.name}-etcd`;
 }
@@ -75,12 +75,12 @@ export function hostOf(resource: KubeObject): string {
   return `${objectName(resource)}.${resource.metadata.namespace ?? 'default'}.svc`;
 }
 
-/** The uid keeps old certificates from working for a new resource. */
+/** The name contains the uid, so that old certificates do not work for a recreated resource. */
 export function newUserOf(resource: KubeObject): string {
   return `${userPrefixOf(storedNameOf(resource))}${resource.metadata.uid}`;
 }
 
-/** This user has no roles. It records that the operator has given the keyspace the authority. */
+/** A user without roles, which records that the operator made the keyspace trust this CA. */
 export function authorityUserOf(resource: KubeObject, { fingerprint }: Authority): string {
   const id = fingerprint.replaceAll(':', '').slice(0, 32);
   return `${userPrefixOf(storedNameOf(resource))}authority-${id}`;
@@ -90,7 +90,7 @@ export function isAuthorityUser(user: string): boolean {
   return user.split(':')[2]?.startsWith('authority-') === true;
 }
 
-/** The users of all resources that have had this keyspace start with it. */
+/** The prefix of the user names of all resources that have ever had this keyspace. */
 export function userPrefixOf(keyspace: string): string {
   return `${markerUserOf(keyspace)}:`;
 }

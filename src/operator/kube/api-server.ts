@@ -119,8 +119,7 @@ class HttpApiServer implements ApiServer {
     try {
       return await this.#listPages(kind, options, PAGE_ITEMS);
     } catch (error) {
-      // The continue token expired before the last page was read. An unpaginated list cannot
-      // expire.
+      // The continue token has expired. An unpaginated list cannot expire.
       if (error instanceof KubeError && error.status === 410) {
         return this.#listPages(kind, options, 0);
       }

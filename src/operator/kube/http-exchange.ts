@@ -45,8 +45,7 @@ export class Connections {
     const access = await this.#credentials.forRequest();
     const body = exchange.body === undefined ? undefined : JSON.stringify(exchange.body);
     const headers = { ...access.headers, accept, 'user-agent': USER_AGENT };
-    // Node.js frames a body automatically only for methods that usually have one, which excludes
-    // DELETE.
+    // Node.js does not frame the body of a DELETE request, so the length is set explicitly.
     const bodyHeaders =
       body === undefined
         ? {}

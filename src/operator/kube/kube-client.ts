@@ -82,7 +82,6 @@ export interface KubeClient {
   /** The bearer token of its requests, or '' if it authenticates in another way. */
   ownToken(): Promise<string>;
 
-  /** Lists the objects of a kind in one namespace, or in all namespaces if none is given. */
   list(
     kind: Kind,
     options: ListOptions,
@@ -95,7 +94,7 @@ export interface KubeClient {
    */
   apply(object: KubeObject, options?: { readonly subresource?: 'status' }): Promise<KubeObject>;
 
-  /** Fails with the reason `AlreadyExists` when it is valid, but an object of this name exists. */
+  /** Fails with the reason `AlreadyExists` if the object is valid but its name is taken. */
   create(object: KubeObject, options?: { readonly isDryRun: boolean }): Promise<KubeObject>;
 
   /**

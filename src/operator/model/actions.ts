@@ -44,7 +44,7 @@ export type Action =
       readonly claim: VolumeClaim;
       readonly pod: Pod;
     }
-  /** Planned only while the ConfigMap sets `--join`. */
+  /** Adds a Prophet member. It is planned only while the ConfigMap sets `--join`. */
   | { readonly type: 'add-member'; readonly pod: string; readonly address: string }
   | { readonly type: 'remove-member'; readonly pod: string; readonly memberId: number }
   | {
@@ -117,7 +117,7 @@ export const EVENT_REASONS: Readonly<Record<AnyAction['type'], string | undefine
   'replace-member-volume': 'VolumeReplaced',
   drain: 'StoreDraining',
   'cancel-drain': 'StoreTakenBack',
-  // The change that causes it has an event of its own.
+  // No event, because the change that causes the annotation has its own.
   'annotate-claim': undefined,
   'retain-claims': 'VolumeRetentionChanged',
   'own-claim': 'VolumeRetentionChanged',
@@ -128,7 +128,7 @@ export const EVENT_REASONS: Readonly<Record<AnyAction['type'], string | undefine
   'delete-object': 'ObjectDeleted',
 };
 
-/** Such an action is planned again from live objects before it runs. */
+/** Whether the executor must plan the action again from live objects before it runs it. */
 export function needsLiveCheck({ type }: Action): boolean {
   return type !== 'fit-claim' && type !== 'drain' && type !== 'cancel-drain';
 }

@@ -9,6 +9,6 @@ const UNINFORMATIVE: ReadonlySet<string> = new Set(['Suspended', 'InvalidSpec'])
 export function hasServed({ cluster: { status } }: Pick<World, 'cluster'>): boolean {
   const reason = status?.conditions?.find(({ type }) => type === 'Available')?.reason;
   if (reason !== undefined && !UNINFORMATIVE.has(reason)) return reason !== 'Bootstrapping';
-  // The status records both only for a bootstrapped cluster.
+  // The status records a version and stores only for a bootstrapped cluster.
   return status?.version !== undefined || (status?.stores ?? []).length > 0;
 }

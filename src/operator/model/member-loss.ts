@@ -27,7 +27,7 @@ export interface MemberLoss {
 /** A node that has run this long has had time to reach Prophet's leader. */
 const JOIN_MS = 60_000;
 
-/** The loss that the pod shows, whichever member it runs. Undefined if its volume may be intact. */
+/** Why the pod's Prophet data appears lost, or undefined if its volume may be intact. */
 export function lossOf(world: World, pod: Pod): MemberLoss | undefined {
   if (pod.metadata.deletionTimestamp !== undefined) return undefined;
   const failure = failureOf(world, pod);

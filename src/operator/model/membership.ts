@@ -60,7 +60,7 @@ export function isFounded(world: World): boolean {
   );
 }
 
-/** A ConfigMap that was orphaned may have outlived its cluster. */
+/** Whether the ConfigMap sets `--join`. An orphaned one is ignored: it may outlive its cluster. */
 export function isJoinConfigured(world: World): boolean {
   const configMap = configMapOf(world);
   return configMap?.data?.['MATRIXKV_JOIN'] === 'true' && controllerOf(configMap) !== undefined;
@@ -86,8 +86,8 @@ function isUnstarted(world: World): boolean {
 }
 
 /**
- * Recorded counts differ only after a membership change, when too long a list is harmless. Without
- * a record the PVCs are those of the founders, whose number is odd.
+ * Derives the member count from the PVCs. Their annotations differ only after a membership change,
+ * when the highest is safe. PVCs without one belong to the founders, whose number is odd.
  */
 function countFromClaims(world: World): number | undefined {
   const recorded = keptClaims(world).flatMap((claim) => recordedCountOf(claim) ?? []);

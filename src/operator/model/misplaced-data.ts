@@ -44,7 +44,7 @@ export function misplacedPods(world: World, component: Component): readonly Misp
   });
 }
 
-/** Why only a new volume can give a PVC what the resource asks for, or '' if that is not so. */
+/** Why the PVC needs a new volume to match the spec, or '' if it needs none. */
 export function describeMismatch(world: World, claim: VolumeClaim, component: Component): string {
   if (claim.status?.phase !== 'Bound') return '';
   const { size, storageClassName: wanted } = world.spec[component].storage;
@@ -55,7 +55,7 @@ export function describeMismatch(world: World, claim: VolumeClaim, component: Co
     return `its volume is not of StorageClass ${wanted}`;
   }
   const storageClass = world.storageClasses?.get(actual ?? '');
-  // Nothing would create a volume of another size.
+  // Without a provisioner, nothing would create a volume of another size.
   if (storageClass?.provisioner === 'kubernetes.io/no-provisioner') return '';
   const [bytes, capacity] = [quantityOf(size), quantityOf(claim.status.capacity?.storage ?? '')];
   const askedBefore = quantityOf(claim.metadata.annotations?.[SIZE_ANNOTATION] ?? '');
@@ -73,7 +73,7 @@ export function describeUnfit(world: World, component: Component): string {
     return `StorageClass ${storageClassName} does not exist`;
   }
   if (component === 'prophet') return '';
-  // The average, because each drain enlarges the other stores for a while.
+  // Use the average store size, because each drain enlarges the other stores for a while.
   const total = liveStores(world).reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const needed = (VOLUME_PER_DATA * total) / world.spec.data.replicas;
   if (needed <= quantityOf(size)) return '';
@@ -97,7 +97,7 @@ export function liveStores(world: World): readonly StoreView[] {
   return databaseOf(world)?.stores.filter(({ state }) => state === 'Up') ?? [];
 }
 
-/** A message that names such pods, or '' if there are none. */
+/** A warning that names the pods whose data is outside their PVCs, or '' if there are none. */
 export function describeOffVolume(objects: ClusterObjects): string {
   const pods = COMPONENTS.flatMap((component) => podsOf(objects, component)).filter(isOffVolume);
   if (pods.length === 0) return '';

@@ -103,7 +103,7 @@ function schedulingFailure(world: World, pod: Pod): PodFailure | undefined {
   return { kind: 'VolumeUnreachable', text };
 }
 
-/** The scheduler's message does not name the StorageClass. */
+/** Explains an unbound PVC, because the scheduler's message does not name the StorageClass. */
 function describeUnbound(world: World, pod: Pod): string {
   const claim = claimOf(world, pod);
   if (claim?.status?.phase !== 'Pending') return '';

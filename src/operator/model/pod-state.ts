@@ -14,10 +14,10 @@ import {
   type World,
 } from './world.ts';
 
-/** Until then a pod may be pulling its image, mounting volumes or joining the cluster. */
+/** How long a pod may take to pull its image, mount its volumes and join the cluster. */
 const START_MS = 60_000;
 
-/** The kubelet's reasons. A Node that stops reporting also clears Ready, but gives no reason. */
+/** The kubelet's reasons for Ready=False. An unreachable Node also clears Ready, without one. */
 const KUBELET_REASONS: ReadonlySet<string> = new Set([
   'ContainersNotReady',
   'ReadinessGatesNotReady',

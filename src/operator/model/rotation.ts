@@ -54,7 +54,7 @@ export function authorityStatusOf(world: TlsWorld, authority: Authority): Author
   return unusedSince === undefined ? status : { ...status, unusedSince };
 }
 
-/** Whether everyone who verifies the holder's certificate would accept one from its target. */
+/** Whether all peers and clients would accept a holder's certificate from the target authority. */
 export function maySwitch(world: TlsWorld, holder: Holder): boolean {
   const target = targetOf(world.tls, holder);
   if (target === undefined || podsNotTrusting(world, target).length > 0) return false;
@@ -89,7 +89,7 @@ function hasOverlapPassed(world: TlsWorld, since: string): boolean {
   return world.now >= overlapEnd(world, since);
 }
 
-/** A pod that does not respond may have old files. One that is not scheduled has none. */
+/** Lists the TLS pods that fail `holds` or do not respond. An unscheduled pod has no old files. */
 function podsWithout(world: TlsWorld, holds: (report: NodeReport) => boolean): readonly string[] {
   return ownPods(world)
     .filter((pod) => modeOf(pod) !== 'Off' && pod.spec?.nodeName !== undefined)

@@ -13,7 +13,7 @@ import { ownedObject } from '../objects/owned-object.ts';
 import { nodeContainerOf } from './pod-state.ts';
 import { podNamed, podsOf, type World } from './world.ts';
 
-/** Every release exits at an unknown role, and logs it. */
+/** An invalid role keeps a node from starting: every release logs it and exits. */
 const FENCE = { MATRIXKV_ROLES: 'none while the operator moves a pod onto its PVC' };
 
 /** The settings for the data pods' ConfigMap. The fence pauses while another pod has to start. */
@@ -21,7 +21,7 @@ export function startFenceOf(world: World): Readonly<Record<string, string>> {
   return needsFence(world) ? FENCE : {};
 }
 
-/** The write that sets or lifts the fence, if one is due, and changes no other setting. */
+/** Returns the ConfigMap write that sets or lifts the fence, if due. It changes nothing else. */
 export function fenceChangeOf(
   { cluster }: World,
   { desired, live }: { readonly desired: KubeObject; readonly live: KubeObject | undefined },
@@ -55,7 +55,7 @@ function needsFence(world: World): boolean {
   return pods.some((pod) => isHazard(world, pod)) && !pods.some(mustStart);
 }
 
-/** A terminating pod counts too, because the kubelet may be restarting its node already. */
+/** Terminating pods count too, because the kubelet may already be restarting their nodes. */
 function isHazard({ spec }: World, pod: Pod): boolean {
   return spec.replication === 1 && restartsEmpty(pod);
 }

@@ -31,7 +31,7 @@ export function usesTls(objects: Objects): boolean {
   return modesInUse(objects).some((mode) => mode !== 'Off');
 }
 
-/** Every node authenticates its clients. */
+/** Whether all pods and templates have the mode Require, so every node authenticates clients. */
 export function requiresTls(objects: Objects): boolean {
   return modesInUse(objects).join() === 'Require';
 }
@@ -73,7 +73,7 @@ export function checkLostTlsSpec(world: Objects & Pick<World, 'spec'>): string {
     : '';
 }
 
-/** Why the first pod cannot get TLS yet. It would not start, and so would cost a replica. */
+/** Why TLS cannot be enabled yet. The first pod with TLS would not start, and cost a replica. */
 export function enablingBlocker(world: World): TlsBlocker | undefined {
   const { spec, tls, now } = world;
   if (spec.tls === undefined || tls === undefined || usesTls(world)) return undefined;
@@ -93,8 +93,8 @@ export function enablingBlocker(world: World): TlsBlocker | undefined {
 }
 
 /**
- * A running node tells whether it supports authentication. In a new cluster, or after a downgrade,
- * the node rejects a flag, and a rollout stops at that pod.
+ * Finds a pod whose release lacks `--auth`. A running node reports that. In a new cluster, or after
+ * a downgrade, the node exits with an unknown option, and a rollout stops at that pod.
  */
 export function imageBlocker(world: World): TlsBlocker | undefined {
   const old = ownPods(world).find(

@@ -24,7 +24,7 @@ export interface TlsState {
   readonly secrets: readonly KubeObject[];
   /** By pod. Nodes are asked only before TLS is enabled and while an authority is replaced. */
   readonly reports: ReadonlyMap<string, NodeReport>;
-  /** The newest keys that are known: from the API server, the issuer or the trust ConfigMap. */
+  /** The newest known service account keys, from the API server, issuer or trust ConfigMap. */
   readonly accounts: AccountKeys | undefined;
   /** Why the current keys are unavailable, or '' if they are available. */
   readonly accountsProblem: string;
@@ -39,7 +39,7 @@ export interface TlsState {
 
 export interface OwnAuthorities {
   readonly current: Authority;
-  /** Renews certificates until they can switch to the current one. */
+  /** The previous authority renews certificates until they can switch to the current one. */
   readonly previous: Authority | undefined;
   readonly generation: number;
 }
@@ -71,7 +71,7 @@ export function isDueForRenewal({ notBefore, notAfter }: Leaf, now: number): boo
   return notAfter - now < (notAfter - notBefore) / 3;
 }
 
-/** Half of the time for its renewal has passed. */
+/** Whether renewal is overdue: less than a sixth of the certificate's lifetime is left. */
 export function isExpiring({ notBefore, notAfter }: Leaf, now: number): boolean {
   return notAfter - now < (notAfter - notBefore) / 6;
 }

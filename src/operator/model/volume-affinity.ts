@@ -52,7 +52,7 @@ function listsHosts({ operator, values = [] }: NodeSelectorRequirement): boolean
   return operator === 'In' && !values.includes('true');
 }
 
-/** The name counts too: a Node that registers again gets a CSI driver's labels only later. */
+/** Also matches Node names, because a re-registered Node gets its CSI driver's labels late. */
 function hasHost(
   { key, values = [] }: NodeSelectorRequirement,
   nodes: ReadonlyMap<string, ClusterNode>,

@@ -39,8 +39,8 @@ export interface World extends ClusterObjects, Contact {
    */
   readonly volumes: ReadonlyMap<string, PersistentVolume> | undefined;
   /**
-   * The classes of PVCs that are unbound or differ from the resource. The value is undefined for a
-   * class that does not exist, and the map when the operator cannot read them.
+   * The StorageClasses of PVCs that are unbound or differ from the spec. A class that does not
+   * exist maps to undefined. The map itself is undefined if the operator cannot read classes.
    */
   readonly storageClasses: ReadonlyMap<string, StorageClass | undefined> | undefined;
   /** One message for each foreign object that has a name which this cluster needs. */
@@ -113,7 +113,7 @@ export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | u
   return world.claims.find((claim) => claim.metadata.name === name);
 }
 
-/** Only the pod keeps such a PVC, and with it the volume. */
+/** Whether the pod's PVC is being deleted. Its volume then lasts only as long as the pod. */
 export function isClaimTerminating(world: World, pod: Pod): boolean {
   return claimOf(world, pod)?.metadata.deletionTimestamp !== undefined;
 }
@@ -139,7 +139,7 @@ export function claimsOf(
   );
 }
 
-/** False if it is unknown. */
+/** Whether the StorageClass is known not to exist. False if the operator has not read it. */
 export function isClassMissing({ storageClasses }: World, name = ''): boolean {
   return storageClasses?.has(name) === true && storageClasses.get(name) === undefined;
 }
@@ -148,7 +148,10 @@ export function databaseOf(world: World): DatabaseView | undefined {
   return typeof world.database === 'string' ? undefined : world.database;
 }
 
-/** Another cluster may respond at a reused pod IP, and its nodes may have the same names. */
+/**
+ * The view, if it shows this cluster and is bootstrapped. Another cluster may respond at a reused
+ * pod IP, and its nodes may have the same names.
+ */
 export function trustedDatabaseOf(world: World): DatabaseView | undefined {
   const database = databaseOf(world);
   const isTrusted = database?.isBootstrapped === true && database.clusterId === clusterIdOf(world);
@@ -190,10 +193,7 @@ function revisionOf(pod: Pod): string {
   return pod.metadata.labels?.['controller-revision-hash'] ?? '';
 }
 
-/**
- * Whether the pod was created from an older template. False until the StatefulSet controller has
- * observed the newest template.
- */
+/** Whether the pod has an older template. False until its StatefulSet observes the newest one. */
 export function isOutdated(pod: Pod, set: StatefulSet | undefined): boolean {
   const revision = newestRevision(set);
   return revision !== undefined && revisionOf(pod) !== revision;

@@ -9,8 +9,8 @@ import type { Annotations, ClaimTemplate, StatefulSet } from '../kube/objects.ts
 type Storage = ComponentSpec['storage'];
 
 /**
- * What the resource asked of a PVC. Its own fields cannot tell, because webhooks and volume
- * autoscalers change them, and the operator must not undo that over and over.
+ * Records the size that the spec requested for a PVC. The PVC's own fields are unreliable: webhooks
+ * and volume autoscalers change them, and the operator must not keep undoing that.
  */
 export const SIZE_ANNOTATION = 'matrixkv.io/storage-size';
 const CLASS_ANNOTATION = 'matrixkv.io/storage-class';
@@ -31,7 +31,7 @@ export function pruneProtection(current: Annotations = {}): Annotations {
   };
 }
 
-/** An existing template stays as it is while it fits, because a change recreates the set. */
+/** Keeps an existing template that matches the spec, because a change recreates the StatefulSet. */
 export function claimTemplateFor(
   storage: Storage,
   { set, labels }: { readonly set: StatefulSet | undefined; readonly labels: JsonObject },
@@ -66,8 +66,8 @@ export function hasClaimTemplateFor(set: StatefulSet | undefined, wanted: Storag
 }
 
 /**
- * False for what an earlier release created, until the class changes. A PVC of another class is
- * then the work of a webhook or an administrator, and its successor could be the same.
+ * Whether the requested StorageClass is annotated. Objects of an earlier release lack that until
+ * the class changes. A webhook or an administrator then chose any other class, and could again.
  */
 export function recordsClass(claim: ClaimTemplate | undefined): boolean {
   return claim?.metadata?.annotations?.[CLASS_ANNOTATION] !== undefined;

@@ -23,7 +23,7 @@ export function dataDirectoryOf(node: Container): string {
   return optionOf(node, 'data-dir') ?? DATA_DIRECTORY;
 }
 
-/** The data directory as a path within the pod's PVC. Undefined if data would not last there. */
+/** The data directory as a path within the pod's PVC. Undefined if data would not persist there. */
 export function pathOnClaim(node: Container | undefined): string | undefined {
   if (node === undefined) return undefined;
   const { directory, mounts } = pathsOf(node);
@@ -37,7 +37,7 @@ export function pathOnClaim(node: Container | undefined): string | undefined {
   // A user's template may have any type here, which only the API server rejects.
   const subPath = String(mount.subPath ?? mount.subPathExpr ?? '');
   const path = posix.resolve('/', subPath, directory.slice(mount.mountPath.length));
-  // Any other variable may differ for the next pod.
+  // Any variable except POD_NAME may expand differently in the next pod.
   return /\$\((?!POD_NAME\))/.test(path) ? undefined : path;
 }
 
@@ -48,7 +48,7 @@ export function isOffVolume({ spec, metadata }: Pod): boolean {
   return metadata.deletionTimestamp === undefined && pathOnClaim(node) === undefined;
 }
 
-/** No mount holds the store, so each container has its own, in the image's VOLUME. */
+/** Whether a container restart loses the store, because only the image's VOLUME holds it. */
 export function restartsEmpty({ spec }: Pod): boolean {
   const node = nodeIn(spec);
   if (node === undefined || spec?.nodeName === undefined) return false;

@@ -25,7 +25,7 @@ import { ownedObject, specHashOf } from './owned-object.ts';
 import { imageOf, podTemplate, type TemplateInput } from './pod-template.ts';
 import { type PodTls, withTls } from './pod-tls.ts';
 
-/** Otherwise `kubectl scale` would delete data. The operator deletes PVCs itself. */
+/** With Delete, `kubectl scale` would delete data. The operator deletes PVCs itself. */
 export const RETAIN_CLAIMS = { whenDeleted: 'Retain', whenScaled: 'Retain' } as const;
 
 /** These settings restart no pod: they apply at a node's next start. Older releases ignore them. */
@@ -122,7 +122,7 @@ function port(name: string, number: number): JsonObject {
 function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
   const { cluster } = input;
   const pods = input.runningPods[of];
-  // A pod that is about to be scaled in is still Ready, and must not pay for an eviction.
+  // Count pods that await a scale-in too, or their readiness would allow an extra eviction.
   const replicas = Math.max(input.replicas[of], pods.length);
   const needed = of === 'data' || replicas === 1 ? replicas - 1 : Math.floor(replicas / 2) + 1;
   const wouldLoseData = pods.some(isOffVolume);
@@ -146,9 +146,9 @@ function component(input: DesiredInput, of: Component): readonly KubeObject[] {
 }
 
 /**
- * Running nodes learn the membership from each other, so neither the member list nor `--join` may
- * restart them. A hash in use therefore stays if it fits the settings with any member count.
- * `--await-restore` affects only an empty cluster, so its removal restarts no other.
+ * Returns the hash whose change restarts the pods. Nodes learn the membership from each other, so
+ * neither the member list nor `--join` may restart them: a hash in use stays if it fits any member
+ * count. Removing `--await-restore` restarts only an empty cluster, because it affects no other.
  */
 function configHashOf(input: DesiredInput, of: Component): string {
   const specs = [input.spec, ...(input.isEmpty ? [] : [{ ...input.spec, awaitsRestore: true }])];
@@ -190,12 +190,12 @@ function statefulSet(input: DesiredInput, of: Component, configHash: string): Ku
   const live = input.sets[of];
   const build = (replicas: number, isLegacyMerge: boolean): StatefulSet =>
     statefulSetWith(input, { component: of, configHash, replicas, isLegacyMerge });
-  // The hash still matches after a webhook's change, and the template after `kubectl scale`.
+  // After a webhook's change only the hash matches, and after `kubectl scale` only the template.
   const isInUse = (set: StatefulSet): boolean =>
     specHashOf(live) === specHashOf(set) || covers(live?.spec?.template, set.spec?.template);
   const replicas = live?.spec?.replicas ?? 0;
   const legacy = build(replicas, true);
-  // The pod template does not show an edit that the legacy merge drops.
+  // Compare hashes, because the legacy merge may drop an edit from the pod template.
   const writtenFor = live?.metadata.annotations?.[TEMPLATE_HASH_ANNOTATION];
   const isEdited = writtenFor !== undefined && writtenFor !== hashOf(input.spec[of].template);
   const isLegacy =

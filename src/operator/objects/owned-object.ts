@@ -15,8 +15,7 @@ type Head = Pick<KubeObject, 'apiVersion' | 'kind'> &
 export function ownedObject(cluster: MatrixKVCluster, head: Head, body: JsonObject): KubeObject {
   const { apiVersion, kind, name, labels, annotations } = head;
   const { namespace = 'default' } = cluster.metadata;
-  // These templates are read back from the API server with defaults added, which would change the
-  // hash.
+  // Omit the claim templates from the hash: they are read back with the API server's defaults.
   const forHash = { ...body, spec: without(body['spec'], 'volumeClaimTemplates'), labels };
   const metadata = {
     name,

@@ -67,7 +67,7 @@ export interface TemplateInput {
   readonly configHash: string;
   /** OpenShift assigns IDs from a range per namespace, and rejects pods that request others. */
   readonly platformAssignsUserIds: boolean;
-  /** Merges lists as the release did that created the running pods. */
+  /** Selects `legacyMerge`, for pods that an earlier release of the operator created. */
   readonly isLegacyMerge?: boolean;
 }
 
@@ -196,7 +196,10 @@ export function nodeOfTemplate(template: JsonObject): JsonObject | undefined {
   return containers.find(({ name }) => name === CONTAINER);
 }
 
-/** `envFrom` is an atomic list, but no node starts without its ConfigMap. The last source wins. */
+/**
+ * Adds the node's ConfigMap back if the user's template has replaced `envFrom`, an atomic list,
+ * because no node starts without it. It goes last, because the last source wins.
+ */
 function withSettings(template: JsonObject, source: SettingsSource): JsonObject {
   const node = nodeOfTemplate(template);
   const sources = list(node ?? {}, 'envFrom').filter(isObject);

@@ -1,5 +1,5 @@
 // Kubernetes' strategic merge patch, with the directives `$patch: replace` and `$patch: delete`.
-// Unlike there, new list items come last, because a variable can refer only to earlier ones.
+// Unlike in Kubernetes, new list items come last: an env variable can refer only to earlier ones.
 
 import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 
@@ -9,7 +9,7 @@ export type MergeKeys = ReadonlyMap<string, string>;
 const DIRECTIVE = '$patch';
 const KNOWN_DIRECTIVES: readonly unknown[] = [undefined, 'replace', 'delete'];
 
-/** Merges objects recursively and lists by key. `null` deletes a field, and the rest replaces. */
+/** Merges objects recursively and lists by key. `null` deletes a field. Other values replace it. */
 export function strategicMerge(base: JsonObject, patch: JsonObject, keys: MergeKeys): JsonObject {
   const { [DIRECTIVE]: directive, ...fields } = patch;
   if (directive === 'delete') return {};
@@ -50,7 +50,7 @@ function mergeList(
     ...changes
       .filter((change) => !matched.includes(change))
       .map((change) => strategicMerge({}, change, keys)),
-    // The API server names what is wrong with these.
+    // Pass invalid items through, so that the API server reports what is wrong with them.
     ...patch.filter((item) => !isObject(item) || !KNOWN_DIRECTIVES.includes(item[DIRECTIVE])),
   ];
 }

@@ -44,7 +44,7 @@ export interface AccountKeys {
   readonly keys: string;
 }
 
-/** The first also admits the pod of `helm test`, but the chart's `podLabels` may replace it. */
+/** The first label also admits the `helm test` pod, but the chart's `podLabels` may replace it. */
 const OPERATOR_LABELS = [
   { 'app.kubernetes.io/part-of': 'matrixkv' },
   { [LABELS.operator]: 'true' },
@@ -119,7 +119,7 @@ export function networkPolicy(
   );
 }
 
-/** Scrapes the pods with TLS, with the target labels that the chart's PodMonitor gives the rest. */
+/** Scrapes the pods that have TLS, with the same target labels as the chart's own PodMonitor. */
 export function podMonitor(
   cluster: MatrixKVCluster,
   { labels, interval }: PodMonitorOptions,

@@ -76,7 +76,7 @@ export class AccountKeySource {
   }
 }
 
-/** Undefined for any other token, such as that of an operator which runs outside the cluster. */
+/** The issuer of a pod's service account token. Undefined for other tokens, such as a user's. */
 function issuerOfPodToken(token: string): string | undefined {
   const { iss, sub } = claimsOf(token) ?? {};
   const isAccount = String(sub).startsWith('system:serviceaccount:');

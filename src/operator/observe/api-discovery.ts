@@ -13,7 +13,7 @@ const KEYS_AGE_MS_MAX = 300_000;
 export class ApiDiscovery {
   readonly #kube: Pick<KubeClient, 'getDocument'>;
   readonly #clock: Clock;
-  /** By path, of which there are four. A failure is not cached. */
+  /** The cached documents by path. There are only four paths, and a failure is not cached. */
   readonly #documents = new Map<string, { readonly at: number; readonly value: JsonObject }>();
 
   constructor({ kube, clock }: { kube: Pick<KubeClient, 'getDocument'>; clock: Clock }) {

@@ -50,10 +50,7 @@ export function pruneNode({ apiVersion, kind, metadata, spec, status }: ClusterN
   };
 }
 
-/**
- * Returns undefined if the cluster does not exist or is being deleted. Garbage collection then
- * removes its objects.
- */
+/** Undefined if the cluster is gone or being deleted. Garbage collection removes its objects. */
 export async function readObjects(
   source: ObjectSource,
   key: ObjectKey,

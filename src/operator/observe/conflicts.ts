@@ -52,11 +52,11 @@ export function describeConflict(object: KubeObject, cluster: MatrixKVCluster): 
   return `${subject} already exists without the labels ${labels.join(' and ')}`;
 }
 
-/** The unknown PVCs of pods about to be added. A StatefulSet mounts any PVC with the right name. */
+/** The uncached PVC names of pods to be added. A StatefulSet would mount any PVC of that name. */
 function upcomingClaims(world: World): readonly string[] {
   const { cluster, spec, claims } = world;
   if (spec.isSuspended) return [];
-  // A conflict must show before a member is added, while lowering the count still resolves it.
+  // Report a conflict before the member is added, while a lower replica count still resolves it.
   const prophet = Math.max(spec.prophet.replicas, prophetReplicasNow(world));
   const replicas = { prophet, data: dataReplicasNow(world) };
   return COMPONENTS.flatMap((component) =>
@@ -66,7 +66,7 @@ function upcomingClaims(world: World): readonly string[] {
   ).filter((name) => !claims.some(({ metadata }) => metadata.name === name));
 }
 
-/** A PVC that the cluster has used still belongs to it while suspended, even without the labels. */
+/** How many PVCs the cluster has used. They stay its own while suspended, even without labels. */
 function usedClaimCount(world: World, component: Component): number {
   const running = setOf(world, component)?.spec?.replicas ?? 0;
   if (running > 0 || !hasServed(world)) return running;

@@ -5,7 +5,7 @@ import type { Clock } from '../../lib/kernel/clock.ts';
 import { excerptOf, reasonOf } from '../../lib/kernel/error-text.ts';
 import { type JsonObject, objectsIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
 
-/** Short, because tokens fail from a rotation of the key until the nodes have the new one. */
+/** Short, because after a key rotation new tokens fail until the nodes have the new key. */
 const AGE_MS_MAX = 60_000;
 const TIMEOUT_MS = 5_000;
 /** Far more than a set of 64 keys needs, and well within the limit of a ConfigMap. */
@@ -45,7 +45,7 @@ export class IssuerKeys {
       abort.abort(new Error(`timed out after ${TIMEOUT_MS} ms`)),
     );
     try {
-      // A redirect could lead to plain text.
+      // Reject redirects, because one could lead to plain HTTP.
       const response = await fetch(url, { redirect: 'error', signal: abort.signal });
       const text = await readBody(response);
       if (response.ok) return parseObject(text);

@@ -9,7 +9,7 @@ import type { DatabaseView } from '../database/database-view.ts';
 
 export class RestoreObserver {
   readonly #client: DatabaseClient;
-  /** By cluster key. The ID reveals a new cluster with the same name. */
+  /** The final restore states by cluster key. The ID reveals a new cluster with the same name. */
   readonly #final = new Map<string, { readonly clusterId: string; readonly view: Restore }>();
 
   constructor(client: DatabaseClient) {

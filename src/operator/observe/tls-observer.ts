@@ -191,7 +191,7 @@ function leavesOf(read: (holder: Holder) => Leaf | string): Leaves {
   return { node: valid('node'), operator: valid('operator'), monitor: valid('monitor') };
 }
 
-/** Only the Secrets that the cluster needs: the user's own issuer may well use NAME-ca. */
+/** Reports conflicts only for Secrets that the cluster needs: a user's issuer may use NAME-ca. */
 function conflictsOf(all: Found, { issuerRef }: TlsSpec): readonly string[] {
   const { cluster, spec, found } = all;
   if (spec.tls === undefined && !usesTls(all)) return [];

@@ -41,15 +41,14 @@ export class Watches implements ObjectSource {
         this.#register(cache, namespace);
       }
     }
-    // Node changes trigger no reconcile, because every Node status update is one. The periodic
-    // reconcile picks them up soon enough.
+    // Nodes change too often to trigger reconciles. The periodic reconcile is soon enough.
     if (mayReadNodes) {
       this.#register(new ObjectCache({ ...base, kind: KINDS.node, prune: pruneNode }), undefined);
     }
     this.caches = [...this.#byScope.values()];
   }
 
-  /** Resolves when every cache has completed its first list. */
+  /** Resolves when every cache has completed its first list, or was denied access or closed. */
   async start(): Promise<void> {
     await Promise.all(this.caches.map((cache) => cache.start()));
   }
@@ -58,7 +57,6 @@ export class Watches implements ObjectSource {
     await Promise.all(this.caches.map((cache) => cache.close()));
   }
 
-  /** The keys of all cached clusters. */
   clusters(): readonly ObjectKey[] {
     const ofClusters = this.caches.filter(({ kind }) => kind === KINDS.cluster);
     return ofClusters.flatMap((cache) => cache.list().map(keyOf));
@@ -76,10 +74,7 @@ export class Watches implements ObjectSource {
     this.#byScope.set(`${cache.kind.plural}/${namespace ?? ''}`, cache);
   }
 
-  /**
-   * Throws if the cache has not synced. Treating it as empty would make the operator recreate every
-   * object.
-   */
+  /** Throws if the cache has not synced, or the operator would try to recreate every object. */
   #cacheOf(kind: Kind, namespace: string | undefined): ObjectCache<KubeObject> {
     const scope = kind.isNamespaced && this.#hasNamespaces ? (namespace ?? '') : '';
     const cache = this.#byScope.get(`${kind.plural}/${scope}`);

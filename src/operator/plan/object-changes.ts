@@ -81,7 +81,7 @@ export function desiredOf(world: World): DesiredObjects {
   return { ...desired, shared: [...desired.shared, ...desiredTlsObjects(world)] };
 }
 
-/** The template's hash first. Those of the pods matter when a change is reverted half-way. */
+/** The config hashes in use, the template's first. A pod's matters if a rollout is reverted. */
 function configHashesOf(world: World, component: Component): readonly string[] {
   return [setOf(world, component)?.spec?.template, ...podsOf(world, component)].flatMap(
     (source) => source?.metadata?.annotations?.[CONFIG_HASH_ANNOTATION] ?? [],

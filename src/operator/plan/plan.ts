@@ -1,9 +1,9 @@
 // Computes the plan for a cluster from a `World`. The function is pure: it uses no clock,
 // randomness or I/O.
 //
-// plan.test.ts checks these invariants on random worlds: a plan has at most one disruptive action;
-// no volume that fits the resource is deleted while its store is up; a cluster in its desired state
-// gets an empty plan.
+// plan.long.test.ts checks these invariants on random worlds: a plan has at most one disruptive
+// action; no volume that fits the resource is deleted while its store is up; a cluster in its
+// desired state gets an empty plan.
 
 import type { ClusterStatus } from '../cluster/custom-resource.ts';
 import type { KubeObject } from '../kube/objects.ts';

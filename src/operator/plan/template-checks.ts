@@ -16,11 +16,11 @@ import { dataDirectoryOf, nodeIn, optionOf, pathOnClaim } from '../objects/data-
 import { CONTAINER, nodeOfTemplate } from '../objects/pod-template.ts';
 import { desiredOf } from './object-changes.ts';
 
-/** With another value, a node would not find its cluster, or would start a second one. */
+/** With other values for these options, a node would miss its cluster or start a second one. */
 const IDENTITY_OPTIONS = ['cluster-id', 'roles', 'initial-prophet'];
 const PORTS = { http: CLIENT_PORT, peer: PEER_PORT };
 
-/** The CRD has no schema for the PodSpec. Returns an error message, or ''. */
+/** Checks the field types, as the CRD has no PodSpec schema. Returns an error message, or ''. */
 export function checkTemplateTypes(spec: ClusterSpec): string {
   return firstProblem((component) => describeMalformed(spec[component].template));
 }

@@ -43,9 +43,9 @@ export function desiredTlsObjects(world: World): readonly KubeObject[] {
 }
 
 /**
- * With Prefer the cluster must still serve every client that it served without TLS. Policies add
- * up, so ours also waits for the last pod to authenticate: until then it would open a cluster that
- * only the user's own policy protects.
+ * Only the mode Require gets a NetworkPolicy, because Prefer must keep serving all clients.
+ * Policies are additive, so ours also waits until every pod authenticates: before that, it would
+ * open a cluster that only the user's own policy protects.
  */
 function needsNetworkPolicy(world: World): boolean {
   if (nextMode(world) !== 'Require') return false;
@@ -70,7 +70,7 @@ export function tlsActions(world: World): readonly TlsAction[] {
   ];
 }
 
-/** The keys of a signer that the cluster has left, so that a return to it starts with new ones. */
+/** The Secrets of a former issuer. They are deleted, so that switching back creates new keys. */
 function obsoleteSecrets(world: TlsWorld): readonly KubeObject[] {
   const { cluster, owned, tls } = world;
   const hasIssuer = tls.spec.issuerRef !== undefined;

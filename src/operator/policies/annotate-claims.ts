@@ -1,7 +1,7 @@
 // Records on every PVC what must outlive all other objects:
 // - Prophet's member count, because a resource that is recreated over the PVCs must neither
 //   bootstrap a second cluster nor start with the wrong members.
-// - The largest size that the resource has asked of the volume and got, which reveals a shrink.
+// - The largest size that the spec requested and the volume reached, which reveals a shrink.
 
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, MEMBERS_ANNOTATION } from '../cluster/names.ts';

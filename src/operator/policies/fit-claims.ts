@@ -71,7 +71,7 @@ function sizeFor(claim: VolumeClaim, wanted: string): string {
   return quantityOf(requested) > quantityOf(lowest) ? lowest : requested;
 }
 
-/** The next whole number of MiB. */
+/** The smallest whole number of MiB above `size`. */
 function above(size: string): string {
   return `${Math.floor(quantityOf(size) / MIB) + 1}Mi`;
 }

@@ -7,7 +7,8 @@ import { canChangeMembers } from '../model/membership.ts';
 import { databaseOf, isOutdated, podsOf, setOf, type World } from '../model/world.ts';
 
 /**
- * Prophet raises the cluster version with the first change, and ignores the named member for that.
+ * Why the nodes are too old to change members, or ''. Prophet raises the cluster version with the
+ * first change, and ignores the release of the member `name` for that.
  */
 export function describeVersionBlocker(world: World, name: string): string {
   const database = databaseOf(world);

@@ -36,7 +36,7 @@ import { describeDataBlocker, isPodSettled, leadershipsOf } from './rollout.ts';
 
 const MEMBERS_MIN = 3;
 
-/** Returns the world with the spec that applies until all data has moved. */
+/** Adds the temporary pods that a move needs to the spec, and defers an unsafe suspension. */
 export function withTemporarySpec(world: World): World {
   const { spec } = world;
   const needsSpare = (component: Component): boolean => {
@@ -53,7 +53,7 @@ export function withTemporarySpec(world: World): World {
       ...spec,
       prophet: { ...spec.prophet, replicas: prophet },
       data: { ...spec.data, replicas: data },
-      // Stopping such a pod would delete its data.
+      // Stopping a pod whose data is outside its PVC would delete that data.
       isSuspended: spec.isSuspended && !world.pods.some(isOffVolume),
     },
   };

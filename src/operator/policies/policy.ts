@@ -34,7 +34,7 @@ export interface Move {
 
 export type Policy = (world: World) => Move | undefined;
 
-/** A move that only waits, possibly for an administrator, does not block the others. */
+/** Prefers the first move with actions, so that one that only waits does not block the others. */
 export function firstActive(moves: readonly Move[]): Move | undefined {
   return moves.find(({ actions }) => actions.length > 0) ?? moves[0];
 }

@@ -26,7 +26,7 @@ export function recreateClaims(world: World): readonly Action[] {
   });
 }
 
-/** A PVC that a user or a restore created may be waiting for a volume with data. */
+/** Only an unbound PVC from the template is empty. Any other may await a volume with data. */
 function isEmpty({ metadata, spec = {}, status }: VolumeClaim): boolean {
   const source = spec.volumeName || (spec.dataSource ?? spec.dataSourceRef ?? spec.selector);
   const isFromTemplate = metadata.labels?.[LABELS.clusterId] !== undefined;

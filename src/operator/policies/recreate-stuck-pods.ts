@@ -21,7 +21,7 @@ import {
   type World,
 } from '../model/world.ts';
 
-/** No template can fix these. */
+/** A new pod template cannot fix these failures. */
 const UNFIXABLE: ReadonlySet<PodFailure['kind']> = new Set(['NodeLost', 'VolumeUnreachable']);
 
 export function recreateStuckPods(world: World): readonly Action[] {
@@ -41,7 +41,7 @@ export function reasonToRecreate(world: World, pod: Pod, component: Component): 
   return cause === undefined ? undefined : `its template is outdated, and ${cause}`;
 }
 
-/** Undefined for a pod that may be serving, or may still start. */
+/** Why the pod cannot start, or undefined if it may be serving or may still start. */
 function describeStuck(world: World, pod: Pod, isMember: boolean): string | undefined {
   const failure = failureOf(world, pod);
   if (failure !== undefined && UNFIXABLE.has(failure.kind)) return undefined;

@@ -57,7 +57,7 @@ function renew(world: TlsWorld, holder: Holder): TlsAction | undefined {
   return leaf === undefined || isExpiring(leaf, now) ? next : undefined;
 }
 
-/** Undefined if the holder already has the newest certificate of its target. */
+/** Issues or copies a certificate from `target`. Undefined if the holder has the newest one. */
 function nextFrom(
   world: TlsWorld,
   { holder, target }: { readonly holder: Holder; readonly target: Authority },

@@ -74,7 +74,7 @@ function isAboutPredecessor(world: World, { pod, member, loss }: Casualty): bool
   return (parseTime(exit?.finishedAt ?? '') ?? 0) <= stateSince(world, member);
 }
 
-/** A pending member has no data yet, so nothing is gained by waiting for its volume. */
+/** Lets a pending member's pod join. The member has no data yet, so `replaceAfter` is skipped. */
 function preparePod(world: World, { pod, member, loss }: Casualty): Move | undefined {
   if (loss.kind === 'NotVoting') return undefined;
   if (loss.kind === 'EmptyVolume') {

@@ -39,9 +39,7 @@ export function replaceStores(world: World): Move | undefined {
   return firstActive(moves);
 }
 
-/**
- * The pod is ready, but Prophet has long received no heartbeat: the node hangs or is partitioned.
- */
+/** Restarts a Ready pod whose store has long been down: its node hangs or is partitioned. */
 function restartHung(world: World, pod: Pod, store: StoreView): Move | undefined {
   const since = downSince(world, store);
   const createdAt = parseTime(pod.metadata.creationTimestamp ?? '') ?? world.now;

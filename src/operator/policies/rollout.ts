@@ -61,8 +61,8 @@ export function isProphetRolledOut(world: World): boolean {
 }
 
 /**
- * Recreating a pod whose volume is unreachable would not start it either. A pod that would lose its
- * data is left to `move-volumes.ts`.
+ * Excludes an unscheduled pod of a lost member, which a restart would not start either. A pod whose
+ * data is outside its PVC is left to `move-volumes.ts`.
  */
 function outdatedPods(world: World, component: Component): readonly Pod[] {
   const set = setOf(world, component);
@@ -77,7 +77,7 @@ function rollOut(world: World, component: Component): Move | undefined {
   const outdated = outdatedPods(world, component).toSorted(
     (a, b) => leadershipsOf(world, a) - leadershipsOf(world, b),
   );
-  // The least useful pod is the cheapest to restart, and the others may be waiting for it.
+  // Restart stuck and unready pods first: that costs least, and others may be waiting for them.
   const next =
     outdated.find((pod) => isStuck(world, pod)) ??
     outdated.find((pod) => !isReady(pod) && isNodeSettled(world, pod)) ??
@@ -165,7 +165,7 @@ function isStuck(world: World, pod: Pod): boolean {
   return hasStarted && node?.ready === false && isOverdue(world, pod);
 }
 
-/** Each leadership costs a transfer when its pod restarts. */
+/** The leader transfers that a restart of the pod costs. Prophet's leader sorts last. */
 export function leadershipsOf(world: World, { metadata: { name } }: Pod): number {
   const isProphetLeader = databaseOf(world)?.leader === name;
   return isProphetLeader ? Number.POSITIVE_INFINITY : (storeOn(world, name)?.leaders ?? 0);

@@ -95,10 +95,7 @@ function currentReplicas(world: World): number {
   return Math.max(-1, ...ordinals) + 1;
 }
 
-/**
- * Whether Prophet has removed the store or never knew one. A pod that never started can be deleted
- * immediately.
- */
+/** Whether the store is removed, or the pod never had one and so can be deleted at once. */
 function isDrained(world: World, name: string): boolean {
   // A Prophet that has lost its state also lists no stores.
   if (databaseOf(world)?.isBootstrapped !== true) return false;

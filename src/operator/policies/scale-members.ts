@@ -63,13 +63,13 @@ function remove(world: World, { name: pod, id }: MemberView, blocker: string): M
   };
 }
 
-/** A change may pass through two voters, and the loss of either one would then be fatal. */
+/** All members must be healthy, because a change may pass through two voters, which need both. */
 function describeUnsteady(world: World, members: readonly MemberView[]): string {
   for (const { name, isUp, isCaughtUp } of members) {
     if (isUp !== true) return `member ${name} is down`;
     if (isCaughtUp !== true) return `member ${name} is lagging`;
     const pod = podNamed(world, name);
-    // Prophet takes a few seconds to notice that a new pod has come without its member.
+    // Prophet takes a few seconds to notice that the member of a recreated pod is not running.
     const isStarting = pod !== undefined && !isReady(pod) && !isOverdue(world, pod);
     if (pod === undefined || pod.metadata.deletionTimestamp !== undefined || isStarting) {
       return `pod ${name} is restarting`;
@@ -79,7 +79,7 @@ function describeUnsteady(world: World, members: readonly MemberView[]): string 
   return '';
 }
 
-/** A pod that is about to stop would claim the new member, whose vote would be lost with it. */
+/** Waits for the old pod and PVC to go, or they would join as the new member and lose its vote. */
 function describeLeftover(world: World, name: string): string {
   if (isClaimTerminating(world, name)) return 'its previous PVC is still being deleted';
   const pod = podNamed(world, name);

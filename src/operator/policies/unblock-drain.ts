@@ -2,8 +2,8 @@
 // pod stays Pending while the Node is cordoned, so the PodDisruptionBudget would never allow the
 // next eviction. The operator deletes the next pod once the shards have all their replicas again.
 //
-// A cordon alone is no drain, and a denied eviction leaves no trace. The only evidence is a
-// condition of the evicted pod, which ends with that pod, so its PVC keeps the record.
+// A cordon does not prove a drain, and a denied eviction leaves no trace. The only evidence is a
+// condition of the evicted pod, which disappears with it, so the operator copies it to the PVC.
 
 import { parseTime } from '../../lib/kernel/clock.ts';
 import type { ClusterNode, Pod } from '../kube/objects.ts';
@@ -37,7 +37,7 @@ export function unblockDrain(world: World): readonly Action[] {
   const next = pods.filter(isReady).find((pod) => {
     const node = world.nodes?.get(pod.spec?.nodeName ?? '');
     if (node?.spec?.unschedulable !== true || wouldLoseData(world, pod)) return false;
-    // A newer pod tolerates the cordon, and would return after each deletion.
+    // A pod created during the drain tolerates the cordon, and would return after each deletion.
     const createdAt = parseTime(pod.metadata.creationTimestamp ?? '') ?? world.now;
     return waiting.every(
       (one) => waitsFor(world, one, node) && createdAt < unschedulableSince(one),
@@ -57,7 +57,7 @@ export function recordEvictions(world: World): readonly RetentionAction[] {
   });
 }
 
-/** Prophet counts the replicas of a store that has only just stopped as live. */
+/** Waits until the stores are down, because Prophet counts their replicas as live until then. */
 function isReplicatedWithout(world: World, pods: readonly Pod[]): boolean {
   const database = trustedDatabaseOf(world);
   const states = pods.map(({ metadata }) => storeOn(world, metadata.name)?.state);

@@ -17,7 +17,6 @@ export interface EventInput {
   readonly type: 'Normal' | 'Warning';
   /** One CamelCase word, such as `VolumeReplaced`. */
   readonly reason: string;
-  /** A human-readable message. */
   readonly message: string;
   /** What the operator did or attempted, in one word. Defaults to the reason. */
   readonly action?: string;
@@ -85,9 +84,7 @@ export class EventRecorder {
       );
   }
 
-  /**
-   * Stops accepting events and writes the pending ones. Drops them after the first failed write.
-   */
+  /** Stops accepting events and writes the pending ones. Drops them after a failed write. */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const { timer } of this.#series.values()) timer?.cancel();

@@ -68,9 +68,7 @@ export class LeaderLease {
     this.#name = `${options.identity}_${suffix}`;
   }
 
-  /**
-   * Also checks the clock, because a process that was paused must not act before its timer fires.
-   */
+  /** Also checks the clock, because a paused process must not act before its timer fires. */
   get isLeader(): boolean {
     return this.#held !== undefined && this.#options.clock.now() < this.#leadsUntil;
   }
@@ -80,9 +78,7 @@ export class LeaderLease {
     return this.#isLost;
   }
 
-  /**
-   * Resolves with true when this process becomes the leader, or with false if it is closed first.
-   */
+  /** Resolves with true on becoming the leader, or with false if `close()` comes first. */
   async acquire(): Promise<boolean> {
     const { clock, random, observer } = this.#options;
     const { signal } = this.#closing;
@@ -170,8 +166,7 @@ export class LeaderLease {
     const found: Lease | undefined = await this.#withTimeout(api.get(KINDS.lease, lease));
     if (this.#held === undefined) return false;
     const holder = found?.spec?.holderIdentity;
-    // The next renewal needs the current version. Only an acknowledged write extends the
-    // leadership.
+    // The next renewal needs this version. Only an acknowledged write extends the leadership.
     if (holder === this.#name) this.#held = found;
     else
       this.#lose(found === undefined ? 'it was deleted' : `its holder is now ${holder ?? 'unset'}`);

@@ -71,7 +71,7 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
   const restored = describeRestored(world);
   const ready =
     blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded });
-  // kstatus then reports a failure instead of waiting.
+  // The Stalled condition makes kstatus report a failure instead of waiting.
   const isStalled = ['WaitingForHuman', 'VolumeMoveBlocked'].includes(progressing.reason);
   const findings = {
     Ready: ready,
@@ -85,7 +85,7 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
   return withTimes(findings, { resource: world.cluster, now: world.now });
 }
 
-/** The pods keep running, but are not observed until the resource is corrected. */
+/** The status for an invalid spec. The pods keep running, but are not observed meanwhile. */
 export function invalidSpecStatus(
   cluster: MatrixKVCluster,
   specError: string,

@@ -64,7 +64,7 @@ export function problemsOf(world: World): readonly Problem[] {
   ];
 }
 
-/** Every bootstrap, restart and scale-out causes these for a while. */
+/** Whether the problem is one that every bootstrap, restart and scale-out causes for a while. */
 export function isRoutine({ reason }: { readonly reason: string }): boolean {
   return reason === 'PodNotReady' || reason === 'PodNotCreated';
 }

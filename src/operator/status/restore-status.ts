@@ -30,7 +30,7 @@ export function describeRestore({ cluster, spec, restore }: World): Finding | un
 
 /** The Restored condition. A cluster that was written to without a restore has none. */
 export function describeRestored({ cluster, restore }: World): Finding | undefined {
-  // The reasons are the names of states, so the last one stands in while no node responds.
+  // If the nodes report no state, reuse the last reason, which is the name of a state.
   switch (restore?.state ?? conditionOf(cluster, 'Restored')?.reason?.toLowerCase()) {
     case 'empty':
       return no('Empty', 'the cluster has never been written to, so it can take a restore');

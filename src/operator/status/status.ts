@@ -77,10 +77,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
   return spec.isPaused ? { ...cluster.status, ...status } : status;
 }
 
-/**
- * The version that all pods run. During an upgrade this is the old version, until the last pod runs
- * the new one.
- */
+/** The version that all pods run. It stays the old one until an upgrade reaches the last pod. */
 function runningVersion(world: World): string | undefined {
   const { cluster, pods } = world;
   if (databaseOf(world)?.isBootstrapped !== true) return cluster.status?.version;
@@ -126,10 +123,7 @@ function componentStatus(world: World, component: Component): ComponentStatus {
   };
 }
 
-/**
- * Without a bootstrapped Prophet the previous entries are kept, which preserves each store's
- * downtime.
- */
+/** Keeps the old entries without a bootstrapped Prophet, to preserve each store's downtime. */
 function storeStatuses(world: World): readonly StoreStatus[] {
   const before = world.cluster.status?.stores ?? [];
   const database = databaseOf(world);
