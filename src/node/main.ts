@@ -10,7 +10,7 @@ import { MatrixError } from '../lib/kernel/errors.ts';
 import { ignoreStraySignals, STOP_SIGNALS } from '../lib/telemetry/signals.ts';
 import { openStandardStreams } from '../lib/telemetry/standard-streams.ts';
 
-/** One request can arrive twice: from the terminal or systemd, and from npm or bin/mkv.js. */
+/** One stop request can arrive twice: from the terminal or systemd, and from npm or bin/mkv.js. */
 const DUPLICATE_SIGNAL_MS = 1_000;
 
 const streams = openStandardStreams();
@@ -41,7 +41,7 @@ function die(error: unknown, code = nodeExitCodeOf(error)): never {
   return streams.exit(code, text);
 }
 
-/** Node has already raised the soft limit as far as allowed. Windows has no limit. */
+/** The soft limit on open files, which Node has raised as far as allowed. Windows has none. */
 function readOpenFilesMax(): number {
   // Otherwise the report does a reverse DNS lookup for every open socket.
   Object.assign(process.report, { excludeNetwork: true });

@@ -271,7 +271,6 @@ function describeDefault(option: Option): string {
   return fallback === '' || option.isSwitch ? '' : ` (default ${fallback})`;
 }
 
-/** The output of `--help`. */
 export function helpText(): string {
   const lines = Object.entries<Option>(OPTIONS).flatMap(([name, option]) => [
     `  ${usageOf(name, option)}${describeDefault(option)}`,

@@ -30,7 +30,7 @@ export class OptionSource {
     return this.#values.has(name);
   }
 
-  /** No option holds a secret: those are in files. */
+  /** The options that were set. They are safe to show, because all secrets are in files. */
   given(): Readonly<Record<string, string>> {
     return Object.fromEntries(this.#values);
   }

@@ -58,7 +58,7 @@ export interface Config extends SecurityConfig {
   };
   readonly diskThresholds: DiskThresholds;
   readonly storesPerVolume: number;
-  /** If undefined, a fraction of the disk size. */
+  /** The size of the ballast file. If undefined, it is a fraction of the disk size. */
   readonly ballastBytes: number | undefined;
   readonly storeDownAfterMs: number;
   /** The longest time that a new Prophet leader collects heartbeats before it moves replicas. */
@@ -72,9 +72,9 @@ export interface Config extends SecurityConfig {
   readonly valueBytesMax: number;
   /** The limit on in-flight requests, above which this node returns OVERLOADED. */
   readonly requestsMax: number;
-  /** Replaces the memory limit of the process as the basis of the budget. */
+  /** Overrides the process's memory limit, from which the request budget is derived. */
   readonly memoryBytes?: number;
-  /** Replaces the allowance for indexes that is derived from the memory. */
+  /** Overrides the memory limit for keyspace indexes, which is otherwise derived. */
   readonly indexMemoryBytes?: number;
   readonly log: { readonly level: LogLevel; readonly format: LogFormat };
   /** Shut down when standard input ends. A supervisor holds the other end of the pipe. */

@@ -18,7 +18,7 @@ import { TLS_METRICS } from './metrics/tls.ts';
 import { TRANSACTION_METRICS } from './metrics/transactions.ts';
 import { WATCH_METRICS } from './metrics/watch.ts';
 
-/** By the heading of the area in the reference. */
+/** The metric tables, keyed by their heading in the reference. */
 export const METRIC_AREAS: Readonly<Record<string, MetricTable>> = {
   Requests: REQUEST_METRICS,
   'Raft and shards': RAFT_METRICS,

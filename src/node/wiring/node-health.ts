@@ -88,7 +88,6 @@ export class NodeHealth {
     this.#isDraining = isDraining;
   }
 
-  /** Sets this node's state in Prophet's group. */
   member(state: MemberState): void {
     this.#member = state;
   }
@@ -183,7 +182,7 @@ function replicasCheck(corrupt: readonly QuarantinedShard[]): HealthCheck {
   return { name: 'replicas', problem: '', warning };
 }
 
-/** A full disk may block the repair on every node, and clients must be able to delete. */
+/** A full disk makes this a warning: it may block repairs everywhere, and clients must delete. */
 function replicationCheck(
   { missingReplicas: missing }: NonNullable<NodeHealthOptions['replication']>,
   { level }: DiskState,

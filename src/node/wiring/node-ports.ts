@@ -1,4 +1,4 @@
-// What a node takes from outside. `program.ts` passes the real things, and the simulator its own.
+// The external dependencies of a node. `program.ts` passes real ones, and the simulator its own.
 
 import type { AccessControlOptions } from '../../lib/auth/access-control.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
@@ -18,7 +18,6 @@ export interface NodePorts extends Pick<AccessControlOptions, 'auditLog' | 'veri
   readonly transport: Transport;
   /** Measures the volume that holds the data directory. */
   readonly diskSpace: () => Promise<DiskSpace>;
-  /** An optional ballast file on the same volume. */
   readonly ballast?: Ballast;
   /** Absent with `--tls off`. */
   readonly tlsHealth?: (() => TlsHealth) | undefined;

@@ -1,4 +1,4 @@
-// A node's store, connected to the network and to the watch on its disk.
+// A node's store, connected to the network and to the monitor of its free disk space.
 
 import { sleep } from '../../lib/kernel/clock.ts';
 import {

@@ -56,7 +56,7 @@ export interface PeerHandlersOptions {
   readonly operations: OperationTable;
   /** Absent in tests without replicas. */
   readonly store?: Pick<Store, 'confirmTerms' | 'readIndexes' | 'hashes'>;
-  /** Without them, their calls fail with UNSUPPORTED. */
+  /** If absent, the calls of the features fail with UNSUPPORTED. */
   readonly features?: FeatureCalls | undefined;
   /** Called when an invariant is violated. The process must exit. */
   readonly onFatal: (error: unknown) => void;

@@ -131,10 +131,10 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
     this.merges = new LocalMerges(requests);
   }
 
-  /** Starts a split, unless the shard is of another kind. A restore needs none. */
+  /** Starts a split by load, unless the shard is of another kind or closed for a restore. */
   splitHot(shardId: ShardId, keys: readonly Uint8Array[], reason: string): void {
     const replica = this.shards.get(shardId);
-    // The last shard also gets the calls for keyspaces that do not exist.
+    // Reserved keys occur because the last shard gets the calls for keyspaces that do not exist.
     if (replica === undefined || keys.some(isReserved)) return;
     if (!this.shards.isClosed(replica)) void this.splitter.splitAt(replica, keys, reason);
   }

@@ -95,7 +95,7 @@ const GATES = {
 } as const satisfies Record<Exclude<keyof KvService, UngatedCall>, Feature>;
 
 export class KvRouter implements KvService, PlaceService {
-  /** For the local leaders, which finish transactions and end leases. */
+  /** The local leaders use these to finish transactions and to end leases. */
   readonly resolver: LockResolver;
   readonly leases: Leases;
   readonly priority: PriorityClock;
@@ -158,7 +158,7 @@ export class KvRouter implements KvService, PlaceService {
   get(key: Uint8Array, context: CallContext): Promise<GetResult> {
     const router = this.#router;
     const { budget } = context;
-    // A client that learns the leader's place sends its next gets there, which is faster still.
+    // No follower read for a client that learns routes: calling the leader is faster still.
     const call = context.onForwarded === undefined ? { ...context, allowsFollower: true } : context;
     const read = () => router.admit(() => router.attempts(GET, { key, budget }, call).run());
     return withinBudget(context, read);
@@ -186,7 +186,7 @@ export class KvRouter implements KvService, PlaceService {
     const feature = featureOf(writes);
     const commit = () => this.#commit({ writes, ranges: [] }, feature, context);
     if (feature !== 'largeBatch' || this.#gate.has(feature)) return commit();
-    // Programs split a batch after TOO_LARGE. Only a new cluster or disk is worth a wait.
+    // Programs split a batch after TOO_LARGE. Only a new cluster or disk waits for the version.
     const text = `Batch has ${writes.length} writes, at most ${SMALL_BATCH_WRITES_MAX} are allowed below cluster version ${CONSISTENT_READ_VERSION}`;
     const tooLarge = new MatrixError('TOO_LARGE', text);
     const isNew = this.#clusterVersion() === FIRST_CLUSTER_VERSION;
@@ -216,7 +216,7 @@ export class KvRouter implements KvService, PlaceService {
     const weight = sessionWeightOf(writes, request.ranges.length > 0);
     const write = (): Promise<BatchResult> => {
       if (this.#gate.has('crossShardBatch')) return this.#router.write(attemptsWith, call, weight);
-      // The leader that rejects keys of other shards may also reveal the version that allows them.
+      // Retry if the rejection has revealed a cluster version that allows batches across shards.
       return this.#router.write(attemptsWith, call, weight).catch((error: unknown) => {
         if (hasCode(error, 'INVALID_ARGUMENT') && this.#gate.has('crossShardBatch')) return write();
         throw error;
@@ -253,7 +253,6 @@ export class KvRouter implements KvService, PlaceService {
     return this.#gate.run(GATES.watch, context, () => this.#watches.poll(request, context));
   }
 
-  /** Ends all watches. */
   close(): void {
     this.#watches.close();
   }
@@ -261,7 +260,7 @@ export class KvRouter implements KvService, PlaceService {
   scan(request: ScanRequest, context: CallContext): Promise<ScanResult> {
     if (this.#gate.has('read')) return this.#reads.scan(request, context);
     const read = () => this.#router.admit(() => this.#ranges.scan(request, context));
-    // The page may be torn, and its leaders may have revealed the version that forbids that.
+    // This scan is not atomic. Repeat it if its responses revealed a version with consistent reads.
     return withinBudget(context, read).then((page) =>
       this.#gate.has('read') ? this.#reads.scan(request, context) : page,
     );
@@ -323,14 +322,15 @@ export class KvRouter implements KvService, PlaceService {
     return this.#router.admit(() => this.#router.attempts(SPLIT, { key }, context).run());
   }
 
-  /** For background jobs. It bypasses the limit on requests in flight. */
+  /** Proposes a command for a background job. It bypasses the limit on requests in flight. */
   async propose(command: Unaddressed, context: CallContext): Promise<void> {
     await this.#transactions.send(command, { ...context, whenStalled: 'wait' }).run();
   }
 
   /**
-   * Does not wait for an upgrade, because the client has a fallback. That is weaker, so a read of
-   * the key first brings this node's version up to date. Unlike Prophet, the call needs that shard.
+   * Throws UNSUPPORTED instead of waiting for an upgrade, because the client has a fallback.
+   * The fallback is weaker, so a read of the key first updates this node's cluster version. The
+   * call needs that shard anyway, but not Prophet.
    */
   async #require(feature: Feature, key: Uint8Array, context: CallContext): Promise<void> {
     const probe = { start: key, end: keyAfter(key), limit: 1, reverse: false, keysOnly: true };
@@ -363,7 +363,7 @@ export class KvRouter implements KvService, PlaceService {
   }
 }
 
-/** Small requests are limited only by their number, which saves them the copy. */
+/** Adds the size of a large request. Small ones are limited by number, which avoids this copy. */
 function withSize(context: CallContext, bytes: number): CallContext {
   return bytes > SMALL_REQUEST_BYTES ? { ...context, bytes } : context;
 }

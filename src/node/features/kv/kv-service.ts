@@ -32,7 +32,7 @@ export interface KvContext extends CallContext {
 }
 
 export interface WritableKeys {
-  /** Never empty. */
+  /** The key prefixes that the caller may write. Never empty. */
   readonly prefixes: readonly Uint8Array[];
   /** Logs and returns the denial. */
   deny(): MatrixError;
@@ -42,7 +42,7 @@ export interface KvService {
   get(key: Uint8Array, context: KvContext): Promise<GetResult>;
   put(request: PutRequest, context: KvContext): Promise<WriteResult>;
   delete(request: DeleteRequest, context: KvContext): Promise<WriteResult>;
-  /** Applies 1 to 16,384 entries atomically. The keys must be distinct, and a touch alone. */
+  /** Applies 1 to 16,384 entries atomically. Keys must be distinct, and a touch must be alone. */
   batch(writes: readonly BatchEntry[], context: KvContext): Promise<BatchResult>;
   /** A batch with range checks or holds. The results of the ranges follow those of the writes. */
   commit(request: Commit, context: KvContext): Promise<BatchResult>;
@@ -51,7 +51,7 @@ export interface KvService {
   read(request: ReadRequest, context: KvContext): Promise<ReadResult>;
   /** Returns the token of a snapshot, which is freed unless it is renewed in time. */
   openSnapshot(range: KeyRange, context: KvContext): Promise<string>;
-  /** Fails with SNAPSHOT_GONE. */
+  /** Extends the snapshot's lifetime. Fails with SNAPSHOT_GONE if it has been freed. */
   renewSnapshot(token: string, context: KvContext): Promise<void>;
   /** Succeeds if the snapshot is already gone. */
   closeSnapshot(token: string, context: KvContext): Promise<void>;

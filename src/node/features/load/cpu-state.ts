@@ -23,9 +23,9 @@ export interface CpuState {
 
 const BUSY_SHARE = 0.5;
 const SATURATED_SHARE = 0.8;
-/** A node that uses more would be saturated soon after a move. */
+/** A node takes more load only up to this CPU share, or it would soon be saturated. */
 const TARGET_SHARE_MAX = 0.6;
-/** A request costs about half as much again after a split, which less idle time cannot cover. */
+/** The idle host CPU that more load needs, because a request costs about 50% more after a split. */
 const HOST_IDLE_SHARE_MIN = 0.5;
 
 export function cpuStateBetween(before: CpuTimes, after: CpuTimes, elapsedMs: number): CpuState {

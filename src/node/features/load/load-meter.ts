@@ -55,7 +55,7 @@ export class LoadMeter implements RequestListener {
     counts.samples.push(spanOf(key, others));
   }
 
-  /** For the reads that a follower serves, whose keys the leader does not learn. */
+  /** Counts reads that a follower has served. The leader does not learn their keys. */
   recordReads({ id, epoch }: ShardMeta, reads: number): void {
     const counts = this.#countsOf({ shardId: id, generation: epoch.generation });
     if (counts !== undefined) counts.reads += reads;
@@ -71,7 +71,7 @@ export class LoadMeter implements RequestListener {
       const { shardId, generation, since, reads, writes, samples } = counts;
       if (reads + writes === 0) this.#counts.delete(shardId);
       else this.#restart(counts);
-      // A shard that has just arrived counts from its first request, but a moment proves nothing.
+      // A new shard counts from its first request. Skip it if that time is too short for a rate.
       const seconds = (now - since) / 1000;
       if (now - since <= this.#windowMs / 4) continue;
       measured.push({
@@ -93,7 +93,7 @@ export class LoadMeter implements RequestListener {
     counts.untilSample = 1;
   }
 
-  /** Undefined for an earlier generation. */
+  /** The shard's counts, which restart at a new generation. Undefined for an earlier one. */
   #countsOf(address: ShardAddress): Counts | undefined {
     const counts = this.#counts.get(address.shardId);
     if (counts === undefined || counts.generation < address.generation)

@@ -16,7 +16,7 @@ export interface Samples {
   readonly later: readonly KeySpan[];
 }
 
-/** A batch that a split divides becomes a transaction, which costs as much as seven puts. */
+/** The share of requests that may span parts. Such a batch costs as much as seven puts. */
 const DIVIDED_SHARE_MAX = 0.1;
 const SAMPLES_MIN = 16;
 const HOT_KEY_SHARE = 0.25;

@@ -49,9 +49,9 @@ type Findings = Pick<LoadReport, 'isUnsplittable' | 'splitObstacle' | 'hotKey'>;
 
 const NO_FINDINGS: Findings = { isUnsplittable: false, splitObstacle: '', hotKey: EMPTY };
 const NO_ADVICE: SplitAdvice = { splitParts: 0, splitObstacle: '' };
-/** The other stores have then also measured their idle time under this load. */
+/** The saturated windows before a split. By then, other stores have measured their idle time. */
 const SATURATED_WINDOWS_MIN = 3;
-/** A shard with more of its store's load is too coarse to balance. */
+/** A shard is hot above this share of its store's load, because it is too coarse to balance. */
 const HOT_SHARE = 1 / 4;
 /** An unsplittable shard limits its store only if it causes most of the load. */
 const DOMINANT_SHARE = 1 / 2;
@@ -129,7 +129,7 @@ export class StoreLoad {
     return [{ ...measured, meta: shard.meta, cost: costOf(measured, 'leader') }];
   }
 
-  /** Splits from the third hot window on, so that a burst does not. */
+  /** Splits a shard from its third hot window on, so that a short burst causes no split. */
   #relieve(shard: Led, share: number): Hot {
     const { shardId, generation, meta } = shard;
     this.meter.sample(shard);
@@ -149,7 +149,7 @@ export class StoreLoad {
     if (keys.length === 0) return kept(explainNoKeys(windows), share > DOMINANT_SHARE);
     if (splitParts === 0) return kept(splitObstacle);
     if (this.#saturatedWindows < SATURATED_WINDOWS_MIN) return kept('not-saturated');
-    // One split may be enough.
+    // Wait for new advice from Prophet, because one split may be enough.
     this.#advice = NO_ADVICE;
     const rate = Math.round(shard.reads + shard.writes);
     this.#options.split(shardId, keys, `Its ${rate} requests per second saturated its node`);

@@ -11,7 +11,7 @@ export class LeaseGrace {
   /** The first timestamp of each of the last steps that had one, in ascending order. */
   #timestamps: number[] = [];
 
-  /** For how much longer the shard must accept writes to complete the period of this deadline. */
+  /** How much longer the shard must accept writes until the grace period of this deadline ends. */
   remainingMs(deadline: number): number {
     const used = this.#timestamps.filter((timestamp) => timestamp > deadline).length;
     return (STEPS - used) * GRACE_STEP_MS;

@@ -44,12 +44,12 @@ export class ShardClock {
     return this.#timestamp ?? 0;
   }
 
-  /** Timestamps are rounded down, so a deadline has passed only once it is below one. */
+  /** The comparison is strict, because timestamps are rounded down. */
   hasPassed(deadline: number): boolean {
     return deadline < this.timestamp;
   }
 
-  /** For display. At least 1, because a key that can be read has not expired. */
+  /** The remaining TTL for display. At least 1, because a key that can be read has not expired. */
   remainingMs(deadline: number): number {
     return Math.max(
       1,
@@ -66,7 +66,7 @@ export class ShardClock {
     return Math.max(this.timestamp, Math.floor(this.#local.now() + offsetMs));
   }
 
-  /** The shard's time at the start of this leadership. Has the requirement of `leaderTime`. */
+  /** The shard's time at the start of this leadership. Has the precondition of `leaderTime`. */
   leaderSince(term: Term): number {
     return this.#leadershipOf(term).since;
   }

@@ -133,7 +133,7 @@ function readFacts(reader: ByteReader): ClusterFacts {
   return { clusterVersion, membership: reader.bool() ? readMembership(reader) : undefined };
 }
 
-/** Throws UNSUPPORTED, because this release would treat the newer records as corrupt. */
+/** Throws UNSUPPORTED for a newer cluster version, whose records this release sees as corrupt. */
 export function checkClusterVersion(
   stored: Ident,
   supportedVersion: number = SUPPORTED_CLUSTER_VERSION,

@@ -17,7 +17,7 @@ export interface IntroductionsOptions extends PeerAccess {
    * Whether this node has a replica of Prophet's group, which locks out other disks of its name.
    */
   readonly isMember: () => boolean;
-  /** The node must exit. */
+  /** Called if a member knows a newer incarnation of this directory. The node must exit. */
   readonly onLeftBehind: (error: unknown) => void;
 }
 
@@ -44,7 +44,7 @@ export class Introductions {
     // A new data directory cannot be a copy.
     if (previous === undefined) return;
     try {
-      // The previous start reveals a copy just as well, and the original descends from it too. A
+      // Send the previous start first, which reveals a copy too and which the original shares. A
       // member that recorded the new start of a rejected copy would lock the original out.
       const responded = await this.#introduce({ incarnation: previous, earlier }, this.#pending());
       await this.#announce(responded);

@@ -62,7 +62,7 @@ export class OwnIdentity {
     return this.#ident.facts;
   }
 
-  /** The highest version that a peer has reported. That peer has stored it, unlike this node. */
+  /** The highest cluster version that a peer has stored. It may not be durable on this node yet. */
   get reportedVersion(): number {
     return this.#latest.facts.clusterVersion;
   }

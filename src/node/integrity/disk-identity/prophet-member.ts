@@ -39,7 +39,7 @@ export interface ProphetMemberOptions extends Omit<FounderOptions, 'onVotes'> {
 }
 
 const ROUND_MS = 250;
-/** Longer than an election takes. */
+/** A member checks for a missed removal after this long without a leader. Elections are faster. */
 const LEADERLESS_MS = 2_500;
 
 /** Runs until the node stops. Rejects if this data directory must no longer be used. */
@@ -85,7 +85,7 @@ async function follow(membership: Membership, options: ProphetMemberOptions): Pr
   else onState(named === undefined ? 'outside' : 'joining');
 }
 
-/** The node was started with an empty disk and founded a group of its own, unaware of this one. */
+/** True if this node started with an empty disk and founded its own group, unaware of this one. */
 function isImpostor(membership: Membership, { group, identity }: ProphetMemberOptions): boolean {
   const { replicaId = NO_ID } = group;
   const member = membership.members.find((other) => other.replicaId === replicaId);

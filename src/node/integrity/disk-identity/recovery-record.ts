@@ -46,7 +46,7 @@ export function checkProphetMembers(
   },
 ): void {
   const members = readRecovery(engine)?.decision.prophetMembers ?? [];
-  // Such a node may have been down during a membership change, and learns of it from its peers.
+  // A joining node may have missed a membership change, and learns of it from its peers.
   if (node.isJoining === true && !members.some(({ name }) => name === node.name)) return;
   const configured = node.prophetMembers;
   const [known, given] = [members, configured].map((list) => list.map(({ name }) => name).sort());

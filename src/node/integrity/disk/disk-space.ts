@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import type { DiskSpace } from '../../../lib/kernel/cluster/disk-level.ts';
 
 const run = promisify(execFile);
-/** Elastic file systems report exbibytes, which are no safe integers. */
+/** Caps the sizes, because elastic file systems report exbibytes, which are not safe integers. */
 const BYTES_MAX = 2 ** 50;
 
 /** The result of `statfs`. Node reports `frsize` only from version 24 on. */
@@ -20,7 +20,6 @@ export interface MountStats {
   readonly frsize?: number;
 }
 
-/** Returns a function that measures the volume of this directory. */
 export function diskSpaceOf(directory: string): () => Promise<DiskSpace> {
   let known: Promise<number> | undefined;
   return async () => {

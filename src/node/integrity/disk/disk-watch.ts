@@ -45,7 +45,7 @@ export interface DiskWatchOptions {
 const POLL_MS = 1000;
 /** Used above the level `roomy`, where a disk can fill up within a second. */
 const FAST_POLL_MS = 200;
-/** Writers wait for this measurement. */
+/** The delay of an early poll near a limit. It is short because writers wait for the result. */
 const URGENT_POLL_MS = 10;
 const BALLAST_PERCENT = 2;
 const BALLAST_BYTES_MAX = 2 ** 30;

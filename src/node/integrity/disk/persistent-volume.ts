@@ -15,7 +15,7 @@ const EPHEMERAL_SOURCES: readonly (readonly [RegExp, string])[] = [
 
 /** Names the ephemeral storage that holds a path, or returns ''. The path need not exist. */
 export async function describeEphemeralStorage(path: string): Promise<string> {
-  // Only Linux has this file, and containers.
+  // Only Linux has this file, but other systems have no containers either.
   const mounts = await readFile('/proc/self/mountinfo', 'utf8').catch(() => '');
   return describeMountOf(await resolveExisting(path), mounts);
 }

@@ -35,7 +35,7 @@ interface Proof {
   readonly isLive: boolean;
 }
 
-/** Longer than any election takes. */
+/** A replica without a leader for this long is checked. No election takes that long. */
 const LEADERLESS_MS = 5000;
 const SCAN_MS = 5000;
 /** The most shards that can be queued. A shard that does not fit is found by the next scan. */
@@ -156,7 +156,7 @@ export class StaleReplicas {
   }
 }
 
-/** The shard with all keys before its end, which is the only bound that never changes. */
+/** The proven shard, extended to all keys before its end, because only the end never changes. */
 function upToEnd(proofs: readonly (Proof | undefined)[]): ShardMeta | undefined {
   const proof = proofs.find((one) => one !== undefined && !equalBytes(one.meta.end, NO_KEYS.end));
   return proof && { ...proof.meta, start: EMPTY };

@@ -12,7 +12,7 @@ import { decodeLoad } from '../../kv/state/restore/loaded-entries.ts';
 /** Leaves each shard 2^44 versions below the largest safe integer. */
 const VERSION_FLOOR_MAX = 2 ** 53 - 2 ** 44;
 
-/** Every shard stores the id, and messages quote it. */
+/** Accepts only a short, printable id, because every shard stores it and messages quote it. */
 export function checkBackupId(backupId: string): void {
   if (/^[!-~]{1,128}$/.test(backupId)) return;
   throw invalid('Backup id must have 1 to 128 printable ASCII characters, without spaces');

@@ -70,7 +70,7 @@ export class RestoreCoordinator implements RestoreService {
     checkVersionFloor(versionFloor);
     await awaitRestoreVersion(this.#options, options.deadline, { hasTtls });
     const call: RestoreCall = { action: 'begin', backupId, versionFloor };
-    // Look first, so that a cluster in use is not closed to its clients even for a moment.
+    // Inspect all shards first, so that a cluster in use never rejects clients, even briefly.
     await this.#rejectIfWritten(await this.#walk(INSPECT, options), options);
     const first = await this.#send(EMPTY, { call, options });
     const isFirstOurs = belongsTo(first.state, backupId);
@@ -132,7 +132,7 @@ export class RestoreCoordinator implements RestoreService {
     checkBackupId(backupId);
     const first = await this.#send(EMPTY, { call: INSPECT, options });
     requirePart(first.state, backupId);
-    // No shard may open unless `begin` has reached them all.
+    // No shard may open to clients unless `begin` has reached every shard.
     for (const state of await this.#rest(first, INSPECT, options)) requirePart(state, backupId);
     if (isRestoring(first.state)) await this.#options.beforeFinish(options);
     const call: RestoreCall = { action: 'finish', backupId };
@@ -210,7 +210,7 @@ export class RestoreCoordinator implements RestoreService {
       return await this.#options.router.attempts(RESTORE, { key, call }, options).run();
     } catch (error) {
       if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
-      // A store of an older release does not know the call. Prophet can name it.
+      // A store of an older release does not know the call. Prophet can name that store.
       await awaitRestoreVersion(this.#options, this.#options.clock.now() + REPORT_TIMEOUT_MS);
       throw error;
     }

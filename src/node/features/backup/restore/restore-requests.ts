@@ -75,7 +75,7 @@ export class RestoreRequests {
     return { state: phase, end: nativeEnd(end), lastVersion: counters.lastVersion };
   }
 
-  /** Returns the key below which no split is missing. */
+  /** Splits at the keys in the shard. Returns the key up to which all splits are done. */
   async #split(replica: KvReplica, keys: readonly Uint8Array[]): Promise<Uint8Array> {
     const { start, end } = replica.meta;
     const inside = keys.filter((key) => compareBytes(key, start) > 0 && endsAfter(end, key));

@@ -10,7 +10,7 @@ export interface Walk {
   readonly boundaries: readonly Uint8Array[];
   /** Runs the call on the shard that holds the key. */
   readonly visit: (key: Uint8Array) => Promise<RestoreOutcome>;
-  /** Ends the walk early, once a shard is in such a state. */
+  /** The walk ends early once this function returns true for a shard. */
   readonly until?: (state: ShardPhase) => boolean;
 }
 

@@ -52,23 +52,23 @@ export class VoidedError extends MatrixError {
   }
 }
 
-/** Enough for several elections. */
+/** How long `prepare` waits for every shard to have a leader. It covers several elections. */
 const PREPARE_MS = 10_000;
-/** Each repeated call costs a ReadIndex round for every shard that the store leads. */
+/** The delay between `prepare` calls to a store. Each costs a ReadIndex round per led shard. */
 const PREPARE_DELAY_MS = 500;
 /** How long the attempt waits for stores that it does not need, while no write is paused. */
 const STRAGGLER_MS = 500;
-/** How long it waits for the pins of followers. */
+/** How long the attempt waits for followers to pin their states. */
 const PIN_MS = 250;
 /** The attempt continues after the pause has ended, because an idle shard stays unchanged. */
 const OVERTIME_MS = 5000;
 const FAILURES_NAMED_MAX = 3;
-/** An older release, a restore, or too many shards. Other failures concern only one store. */
+/** These end the attempt: an old release, a restore, too many shards. Others affect one store. */
 const FATAL_CODES: readonly ErrorCode[] = ['UNSUPPORTED', 'PRECONDITION_FAILED', 'TOO_LARGE'];
 
 export class Attempt {
   readonly #options: AttemptOptions;
-  /** All phases call the other stores too, but wait for them only if they lead a shard. */
+  /** The stores that responded to `prepare`. Phases wait for the others only if they lead. */
   readonly #prepared = new Set<StoreId>();
   readonly #processIds = new Map<StoreId, string>();
   /** The stores that have pinned each shard's reported state. */
@@ -111,7 +111,7 @@ export class Attempt {
       this.#participant(storeId).report(id, pauseLeftMs());
     const reported = await this.#collect(report, { deadline });
     const takenAt = Math.floor(clock.wallNow());
-    // Decided now, because a late report may show a commit that follows the confirmation.
+    // Decide now which locks count as written: a late report may show a commit after `confirm`.
     const shards = reported.map((shard) => {
       return { ...shard, committed: shard.lockedBy.filter((one) => this.#commits.has(toHex(one))) };
     });
@@ -147,7 +147,7 @@ export class Attempt {
     throw unavailable(`no leader has reported ${shard}`, failures);
   }
 
-  /** A response that arrives during a later phase still counts. */
+  /** Asks all stores to pin the states. A response that arrives in a later phase still counts. */
   async #pin(states: readonly WantedState[]): Promise<void> {
     const { id, clock } = this.#options;
     const deadline = clock.now() + PIN_MS;
@@ -182,7 +182,7 @@ export class Attempt {
     throw unavailable(`no leader has confirmed shard ${missing}`, failures);
   }
 
-  /** All leaders have resumed. This ends the pause for the replicas that may succeed them. */
+  /** Ends the pause on all stores. The leaders have resumed, but a follower may be elected. */
   async #resume(): Promise<void> {
     const { id, deadline } = this.#options;
     await this.#poll({ call: (storeId) => this.#participant(storeId).resume(id), deadline });
@@ -192,7 +192,7 @@ export class Attempt {
     const { localStoreId } = this.#options;
     return shards.map((shard) => {
       const { shardId, start, end, lastVersion, sizeBytes, storeId: leader } = shard;
-      // The local store saves a hop, and the leader is busy with clients.
+      // Prefer the local store, which saves a hop. The leader is last, because clients load it.
       const rank = (storeId: StoreId): number =>
         storeId === localStoreId ? -1 : Number(storeId === leader);
       // Only a store that has responded to the pin knows which locks count as written.
@@ -203,7 +203,7 @@ export class Attempt {
       ]);
       if (pinned.size === 0) throw unavailable(`no store has pinned shard ${shardId}`, new Map());
       const storeIds = [...pinned].sort((a, b) => rank(a) - rank(b));
-      // The state of such a shard does not determine its content, so no backup may reuse it.
+      // Committed locks make the content differ from the state, so no backup may reuse the shard.
       const tagged = hasCommitted ? [] : storeIds;
       const tags = tagged.map((storeId) => tagOf(shard, this.#processIds.get(storeId) ?? ''));
       return { shardId, start, end, lastVersion, sizeBytes, storeIds, tags };

@@ -40,9 +40,9 @@ interface OpenClusterSnapshot {
   mayPause: boolean;
 }
 
-/** Each snapshot makes a checkpoint save the old values of the keys that it writes (ADR 0036). */
+/** Limited because a checkpoint must save before-images for each open snapshot (ADR 0036). */
 export const OPEN_SNAPSHOTS_MAX = 8;
-/** A running backup renews every 10 s. */
+/** A snapshot that is not renewed for this long can be evicted. A backup renews every 10 s. */
 const ABANDONED_MS = 15_000;
 
 export class ClusterSnapshots {
@@ -142,7 +142,7 @@ export class ClusterSnapshots {
     for (const id of this.#open.keys()) this.release(id);
   }
 
-  /** Killed commands would otherwise block all backups until their leases expire. */
+  /** Frees an abandoned snapshot. Those of killed backups would otherwise block new backups. */
   #evict(): boolean {
     const { clock, observer } = this.#options;
     const [oldest] = [...this.#open].sort(([, a], [, b]) => a.renewedAt - b.renewedAt);

@@ -11,7 +11,7 @@ const BYTES_MAX = { store: 24 * MIB, cluster: 64 * MIB };
 /** An upper bound on the encoded numbers of one shard. */
 const SHARD_BYTES = 44;
 
-/** Throws TOO_LARGE. */
+/** Throws TOO_LARGE if the encoded list could exceed the limit. */
 export function checkListSize(shards: readonly KeyRange[], owner: 'store' | 'cluster'): void {
   const bytes = shards.reduce((sum, { start, end }) => sum + start.length + end.length, 0);
   const total = bytes + shards.length * SHARD_BYTES;

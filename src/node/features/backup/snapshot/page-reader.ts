@@ -106,7 +106,7 @@ export class PageReader {
     throw new MatrixError('NOT_FOUND', text);
   }
 
-  /** A pin that is corrupt, or expired on a full volume, is lost. Another store may have one. */
+  /** Drops a corrupt or expired pin. Returns NOT_FOUND for it, as another store may have one. */
   #translate(error: unknown, { id, shardId }: { id: string; shardId: ShardId }): unknown {
     const { snapshots, storeId, recordCorrupted } = this.#options;
     let reason: string;
@@ -143,7 +143,7 @@ function withWrites(stored: readonly Entry[], writes: readonly BatchEntry[]): re
     const before = entries.get(name);
     if (write.type !== 'put' || write.lease !== undefined) entries.delete(name);
     else if (write.keepTtl !== true) entries.set(name, write);
-    // Without an entry, the put keeps a lease.
+    // With `keepTtl` and no earlier entry, the key keeps a lease and so stays out of the backup.
     else if (before !== undefined) entries.set(name, { ...before, value: write.value });
   }
   return [...entries.values()].sort((a, b) => compareBytes(a.key, b.key));

@@ -10,7 +10,7 @@ export interface Poll {
   readonly storeIds: readonly StoreId[];
   /** Calls the store and records its response. A MatrixError counts as no response. */
   readonly call: (storeId: StoreId) => Promise<void>;
-  /** Checked after each call. Without it, each store is called once, and no response is needed. */
+  /** Whether the responses suffice. If absent, each store is called once and need not respond. */
   readonly isDone?: () => boolean;
   /** The poll also waits for the first call to each of these stores, until the deadline. */
   readonly awaited?: { readonly storeIds: Iterable<StoreId>; readonly deadline: number };

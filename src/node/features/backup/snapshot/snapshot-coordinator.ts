@@ -47,7 +47,7 @@ interface Broadcast {
 const ID_BYTES = 16;
 /** How long a call waits for stores that may be down. */
 const BROADCAST_WAIT_MS = 1000;
-/** A peer call outlives that wait, so that it still reaches a slow store. */
+/** The timeout of a peer call. It exceeds `BROADCAST_WAIT_MS`, so a slow store is still reached. */
 const CALL_MS = 10_000;
 /** An attempt ends this long before its deadline, so that the caller learns the reason. */
 const MARGIN_MS = 250;
@@ -126,7 +126,7 @@ export class ClusterSnapshotCoordinator implements ClusterSnapshotService {
     }
   }
 
-  /** Needs no call to Prophet, so that a running backup survives an outage of Prophet. */
+  /** Lists the stores from the address book, so that a backup survives an outage of Prophet. */
   #toAll({ deadline }: CallOptions): Broadcast {
     const storeIds = this.#options.addressBook.stores.map(({ id }) => id);
     if (storeIds.length > 0) return { storeIds, awaitedStoreIds: storeIds, deadline };

@@ -42,7 +42,7 @@ const APPLY_WAIT_MS = 200;
 const APPLY_POLL_MS = 5;
 /** How long a call waits for the quorums of its reads. */
 const READ_WAIT_MS = 1000;
-/** Outlasts the coordinator's wait for other stores, and soon frees an abandoned attempt. */
+/** The lease after `prepare`. It outlasts that phase, but soon frees an abandoned attempt. */
 const PREPARED_LEASE_MS = 15_000;
 const PROCESS_ID_BYTES = 12;
 
@@ -65,12 +65,11 @@ export class StoreParticipant implements ClusterSnapshotParticipant, ShardServic
     this.#pages = new PageReader({ ...options, snapshots: this.#snapshots });
   }
 
-  /** True while a snapshot is open. */
   get isActive(): boolean {
     return this.#snapshots.size > 0;
   }
 
-  /** Shards of other kinds are not part of the snapshot. */
+  /** Only key-value shards pause, because other kinds are not part of the snapshot. */
   isPaused(shardId: ShardId): boolean {
     return this.#pause.isPaused(shardId) && this.#options.shards.get(shardId) !== undefined;
   }
@@ -87,7 +86,7 @@ export class StoreParticipant implements ClusterSnapshotParticipant, ShardServic
     const shards: ShardReport[] = [];
     let isRestoring = false;
     await this.#readEach(this.#leaders(), (leader) => {
-      // The attempt then waits until the target of the merge reports the range.
+      // Omit the source of a merge. The attempt then waits until the target reports the range.
       if (!this.#options.merges.isLeaving(leader)) shards.push(reportOf(leader));
       isRestoring ||= this.#options.shards.isClosed(leader);
     });
@@ -131,7 +130,7 @@ export class StoreParticipant implements ClusterSnapshotParticipant, ShardServic
 
   async confirm(id: string, states: readonly ShardState[]): Promise<Confirmation> {
     const reported = new Map(states.map((state) => [state.shardId, state]));
-    // The first keyspace moves a reported shard above the native keys, which is a change too.
+    // Include shards above the native keys: creating the first keyspace moves a shard there.
     const leaders = this.#options.shards
       .all()
       .filter(({ isLeader, shardId }) => isLeader && reported.has(shardId));
@@ -175,7 +174,7 @@ export class StoreParticipant implements ClusterSnapshotParticipant, ShardServic
     this.#snapshots.releaseAll();
   }
 
-  /** The read flushes the shard, so no write has to pause. */
+  /** Pins each leader within a linearizable read, which flushes it, so no write has to pause. */
   #pinWhenRead(id: string, leaders: readonly KvReplica[]): Promise<void> {
     return this.#readEach(leaders, (leader) => this.#pinOrFlush(id, leader), { wantsEngine: true });
   }
@@ -246,7 +245,7 @@ export class StoreParticipant implements ClusterSnapshotParticipant, ShardServic
     await Promise.all(leaders.map(readOne));
   }
 
-  /** The coordinator would otherwise wait for the pins of a stalled store during the pause. */
+  /** Throws if the store loop is stalled, or the write pause would wait for this store's pins. */
   async #requireWorkingLoop(): Promise<void> {
     const { clock, nextTurn, storeId } = this.#options;
     const turned = new AbortController();

@@ -16,11 +16,11 @@ export interface ExpirerOptions
   readonly limits: Pick<LeaderLimits, 'heldTimersMax'>;
 }
 
-/** For all shards together. Each holds up to twice its share. */
+/** The timers in memory, divided among all shards. A shard may hold up to twice its share. */
 const TIMERS_MAX = 250_000;
 const TIMERS_PER_SHARD_MIN = 16;
 const SCANS_MAX = 2;
-/** A store that is out of space takes no turns. */
+/** Bounds the wait in `saveClocks`, because a store that is out of space stops its loop. */
 const SAVE_MS_MAX = 500;
 
 export class Expirer {

@@ -14,14 +14,14 @@ export class HeldTimers {
   readonly #deadlines = new Map<string, number>();
   #weight = 0;
   #horizon = Number.NEGATIVE_INFINITY;
-  /** At most the earliest deadline that is held. */
+  /** A lower bound on the deadlines in `#deadlines`. */
   #earliest = Number.POSITIVE_INFINITY;
 
   constructor(capacity: () => number) {
     this.#capacity = capacity;
   }
 
-  /** Once it has passed, the timers must be scanned again. */
+  /** Timers from this deadline on may be missing. Once it passes, the leader must scan again. */
   get horizon(): number {
     return this.#horizon;
   }
@@ -40,7 +40,7 @@ export class HeldTimers {
     this.#horizon = Number.NEGATIVE_INFINITY;
   }
 
-  /** Keeps a deadline that was reported during the scan, because that one is newer. */
+  /** Adds a scanned timer, unless `set` has added a newer deadline for it during the scan. */
   found(timer: TimerChange): void {
     if (timer.deadline < this.#horizon && !this.#deadlines.has(toMapKey(timer.key)))
       this.set(timer);

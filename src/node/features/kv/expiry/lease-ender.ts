@@ -16,7 +16,7 @@ export interface LeaseEnderOptions extends Pick<StoreContext, 'clock' | 'observe
   readonly leases?: Pick<Leases, 'sweep'> | undefined;
 }
 
-/** Each has a few deletes in flight, which share the node's session with the writes of clients. */
+/** Limits the leases that end at once, because their deletes share a session with client writes. */
 const RUNNING_MAX = 128;
 const BUSY_RETRY_MS = 50;
 const FAILED_RETRY_MS = 1000;
@@ -50,7 +50,7 @@ export class LeaseEnder {
   async #run({ shardId, generation }: ShardAddress, lease: LeaseId): Promise<void> {
     const { writes, leases, clock, observer, clusterVersion } = this.#options;
     const isMarked = clusterVersion() >= UPDATE_VERSION;
-    // Not routed, because a new leader must have its own grace period.
+    // Propose locally and do not route, because a new leader must apply its own grace period.
     const command = { type: 'expire-lease', generation, lease, isMarked } as const;
     const result = await writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
     if (result.type !== 'lease-ended') return;

@@ -23,7 +23,7 @@ import { groupByShard, type TransactionContext } from '../transactions/transacti
 
 export interface LeasesOptions
   extends Pick<TransactionContext, 'clock' | 'random' | 'send' | 'known'> {
-  /** All wait for a lock on the key, whose transaction may be the one that bound it. */
+  /** These three wait for a lock on the key, because its transaction may have bound the key. */
   delete(request: DeleteRequest, call: CallContext): Promise<WriteResult>;
   batch(writes: readonly BatchEntry[], call: CallContext): Promise<unknown>;
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
@@ -31,14 +31,14 @@ export interface LeasesOptions
 
 /** The timeout of each background command. The lease's leader starts over after a failure. */
 const COMMAND_MS = 5000;
-/** A store sweeps many leases at once. */
+/** The concurrency of one sweep. It is low because a store sweeps many leases at once. */
 const SHARDS_AT_ONCE = 4;
 const KEYS_AT_ONCE = 8;
 const FAILED_SHARDS_MAX = 1000;
 
 export class Leases {
   readonly #options: LeasesOptions;
-  /** The shards in which a sweep has failed lately, which would hold up other sweeps too. */
+  /** The shards in which a sweep failed recently. Background sweeps skip them to avoid delay. */
   readonly #failed = new Map<ShardId, { readonly untilMs: number; readonly error: MatrixError }>();
 
   constructor(options: LeasesOptions) {
@@ -57,7 +57,7 @@ export class Leases {
 
   async revoke(lease: LeaseId, call: KvContext): Promise<void> {
     const result = await this.#end(lease, call);
-    // A lease is dropped only after its keys.
+    // A lease is dropped only after its keys are deleted, so nothing remains to do.
     if (result.type === 'lease-not-found') return;
     if (result.type !== 'lease-ended') throw unexpected(result);
     await this.sweep(lease, result, ownCall(call)).catch((error: unknown) => {
@@ -65,7 +65,10 @@ export class Leases {
     });
   }
 
-  /** An unavailable shard or a stuck lock keeps only its own keys. `call` is that of a client. */
+  /**
+   * Deletes the keys of an ended lease, and then the lease. An unavailable shard or a stuck lock
+   * blocks only its own keys. `call` is set if a client is waiting for the sweep.
+   */
   async sweep(
     lease: LeaseId,
     { isExpired, bindings }: LeaseEnd,
@@ -135,7 +138,7 @@ export class Leases {
     return (items[0]?.boundVersion ?? items[0]?.version) !== version;
   }
 
-  /** Throws the caller's denial if the end would delete a key that the caller may not write. */
+  /** Ends the lease. Throws a denial if that would delete a key that the caller may not write. */
   async #end(lease: LeaseId, call: KvContext): Promise<CommandResult> {
     const { send } = this.#options;
     const { writable } = call;
@@ -144,7 +147,7 @@ export class Leases {
       const attempts = send({ type: 'revoke', lease, writablePrefixes }, call);
       const result = await attempts.run();
       if (result.type !== 'lease-forbidden' || writable === undefined) return result;
-      // The list keeps the keys that were deleted or written again, which the end leaves alone.
+      // The bindings include stale ones, whose keys the revocation would not delete.
       const { bindings } = result;
       const areStale: boolean[] = [];
       await visitAll(bindings, async (binding) => {
@@ -185,7 +188,7 @@ function isStuck(error: unknown): error is MatrixError {
   return error instanceof MatrixError && error.hint?.isStuck === true;
 }
 
-/** Drops the caller's session and budget, and does not tell it the places of the lease's keys. */
+/** A context without the caller's session and budget. It reports no routes to the caller. */
 export function ownCall({ deadline, signal }: CallContext): CallContext {
   return signal === undefined ? { deadline } : { deadline, signal };
 }

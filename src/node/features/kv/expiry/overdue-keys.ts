@@ -8,7 +8,7 @@ import type { Reservation } from '../transactions/reservations.ts';
 
 export interface OverdueKeysOptions {
   readonly lockWaits: LockWaits;
-  /** Further keys are reserved at a later attempt. */
+  /** The most keys to reserve at once. Further keys are reserved at a later attempt. */
   readonly capacity: () => number;
 }
 

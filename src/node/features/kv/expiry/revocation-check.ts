@@ -13,7 +13,10 @@ import { readTimestamped } from '../state/expiry/timestamped-command.ts';
 import type { CommandResult } from '../state/results.ts';
 import { decodeShardCommand, leasedKeysOf, type ShardCommand } from '../state/shard-command.ts';
 
-/** Undefined for any other command. Requires `hasAppliedOwnTerm`. Throws CorruptRecordError. */
+/**
+ * Returns `lease-forbidden` for a revocation that must be denied, and otherwise undefined. Requires
+ * `hasAppliedOwnTerm`. Throws CorruptRecordError.
+ */
 export function denyRevocation(
   replica: KvReplica,
   command: ShardCommand,

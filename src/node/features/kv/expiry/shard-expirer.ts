@@ -64,7 +64,7 @@ export class ShardExpirer {
   readonly #generation: number;
   readonly #held: HeldTimers;
   readonly #overdue: OverdueKeys;
-  /** The commands of a run share one wait for holds, so that its length adds no delay. */
+  /** The commands of a run count their wait for holds from this time, so delays do not add up. */
   #runStartedAt = 0;
   #wake: { readonly at: number; readonly timer: Timer } | undefined;
   /** The shard's time at the start of the leadership. Known once the leader has applied its log. */
@@ -93,7 +93,7 @@ export class ShardExpirer {
   update(changes: readonly TimerChange[]): void {
     for (const change of changes) this.#held.set(change);
     this.#overdue.update(changes);
-    // A failed scan has its retry scheduled.
+    // This horizon means that a scan is pending or has failed, so a run is already scheduled.
     if (this.#held.horizon !== Number.NEGATIVE_INFINITY) this.#schedule();
   }
 
@@ -202,7 +202,7 @@ export class ShardExpirer {
     return { timers, next: last && keyAfter(last.key) };
   }
 
-  /** Takes the engine keys of timers and leases. */
+  /** Expires keys and leases. `due` has the engine keys of their timer and lease records. */
   async #expire(due: readonly Uint8Array[]): Promise<void> {
     const keys: Uint8Array[] = [];
     for (const key of due) {
@@ -251,7 +251,7 @@ export class ShardExpirer {
     const ownMs = (this.#leaderSince ?? now) + LEASE_GRACE_MS - now;
     if (ownMs <= 0) return 0;
     const machine = this.#replica.machine;
-    // The deadline in memory may be that of a retry.
+    // Read the stored deadline, because the one in memory may be the time of a retry.
     const record = machine.read(key, this.#options.flushed);
     if (record === undefined) return 0;
     return Math.min(ownMs, machine.clock.grace.remainingMs(deadlineOf(key, record)));

@@ -56,7 +56,7 @@ export class LeaseInspector {
 
   async show(id: LeaseId, call: KvContext): Promise<LeaseKeys> {
     const { bindings, ...lease } = await this.#read(id, call);
-    // Other keys are not even read, because an error could name them.
+    // Keys that the caller may not read are not checked, because an error could name them.
     const readable = bindings.filter(({ key }) => call.mayRead?.(key) ?? true);
     const stale = new Set<string>();
     await visitAll(readable, async (binding) => {

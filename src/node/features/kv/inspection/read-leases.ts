@@ -17,18 +17,18 @@ import type { Binding } from '../state/expiry/expiry-commands.ts';
 import { readLease } from '../state/expiry/lease-table.ts';
 
 export interface LeaseRead {
-  /** Inclusive. It need not be the id of a lease. */
+  /** The inclusive start of the page. No lease needs to have this id. */
   readonly from: LeaseId;
-  /** A name, exclusive. Empty means no upper bound. */
+  /** The exclusive upper bound on lease names. Empty means no bound. */
   readonly end: Uint8Array;
-  /** Ended leases count too, so a page can be short or empty. */
+  /** The most records to read. Ended leases count too, so a page can be short or empty. */
   readonly limit: number;
   readonly withBindings: boolean;
   readonly budget?: ReadBudget | undefined;
 }
 
 export interface StoredLease extends LiveLease {
-  /** Includes the stale ones. */
+  /** Includes stale bindings, whose keys were deleted or written again. */
   readonly bindings: readonly Binding[];
 }
 

@@ -93,7 +93,7 @@ export const DELETE: ShardOperation<'delete', KeyLeader, Write<'delete'>, WriteR
   decodeResult: (result) => (result.case === 'delete' ? result.value : undefined),
 };
 
-/** For a cluster below version 5. Later ones send batches with `TRANSACT`. */
+/** Sends a batch below cluster version 5. Later versions use `TRANSACT`. */
 export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, BatchResult> = {
   name: 'batch',
   keyOf: ({ writes }) => writes[0]?.key ?? EMPTY,

@@ -27,7 +27,7 @@ export function withLifetimes(
   });
 }
 
-/** The usual item needs no spread, which would be several times slower. */
+/** Avoids a spread for a key without a TTL or lease, because a spread is several times slower. */
 export function storedItem(key: Uint8Array, stored: StoredValue, value = stored.value): StoredItem {
   return hasLifetime(stored) ? { ...stored, key, value } : { key, value, version: stored.version };
 }

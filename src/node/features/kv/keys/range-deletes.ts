@@ -26,12 +26,12 @@ export interface RangeDeletesOptions {
 
 type KeyList = Pick<DeleteKeysCommand, 'writes' | 'next' | 'lastVersion'>;
 
-/** Every replica applies the entry without yielding. */
+/** Limits the keys of one log entry, because every replica applies it without yielding. */
 const KEYS_MAX = 10_000;
 const KEY_BYTES_MAX = 512 * 1024;
-/** Large values are slow to list. A router considers an attempt overdue after one second. */
+/** Limits the listing, because large values are slow and a router's attempt is overdue at 1 s. */
 const LIST_MS = 250;
-/** Bounds the memory of the lists. */
+/** Limits concurrent range deletes, to bound the memory of their key lists. */
 const CALLS_MAX = 16;
 
 export class RangeDeletes {

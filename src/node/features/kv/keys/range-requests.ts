@@ -55,9 +55,9 @@ export interface PageSource {
   /** The bounds of the part that holds the key. They may be stale. */
   find(key: Uint8Array): Promise<KeyRange>;
   send(key: Uint8Array, part: ScanRequest): Promise<ShardPage>;
-  /** Replaces `scanBytes`. */
+  /** Overrides `RangeLimits.scanBytes`. */
   readonly bytesMax?: number;
-  /** Interrupts a page that needs more parts. */
+  /** The most parts to read. A page that needs more is returned as `interrupted`. */
   readonly partsMax?: number | undefined;
   /** A part that fails makes the scan fail, instead of ending the page. */
   readonly isStrict?: boolean;
@@ -73,7 +73,7 @@ export class RangeRequests {
     this.#limits = options.rangeLimits ?? RANGE_LIMITS;
   }
 
-  /** Shows each shard at its own point in time. */
+  /** Scans without a consistent view: each shard is read at its own point in time. */
   scan(request: ScanRequest, context: CallContext, age?: Age): Promise<ScanResult> {
     return this.scanFrom(request, this.pageSource(context, age));
   }
@@ -113,7 +113,7 @@ export class RangeRequests {
         items.push(item);
         bytes += sizeOf(item);
       }
-      // A shard counts the overhead of its records too. Another part would add only a few items.
+      // If the shard's page was full, count overhead as it does. Another part would add little.
       const isShardFull = found.result.next !== undefined && source.isStrict !== true;
       const overhead = isShardFull ? items.length * ITEM_BYTES : 0;
       if (items.length >= request.limit || bytes + overhead >= scanBytes) break;

@@ -43,7 +43,7 @@ import {
 
 export interface ShardGet extends ShardAddress, Pick<LocalRead, 'isFollowerRead'> {
   readonly key: Uint8Array;
-  /** Charged as the value is read, because one turn may read thousands. */
+  /** The budget is charged as each value is read, because one turn may read thousands. */
   readonly budget?: ReadBudget | undefined;
 }
 
@@ -63,7 +63,7 @@ export interface ShardCount extends ShardAddress, Pick<QueuedCall, 'signal'> {
   readonly backupId?: string | undefined;
 }
 
-/** An earlier state of a shard. */
+/** An earlier state of a shard, kept in an engine snapshot. */
 export interface Pinned {
   readonly shardId: ShardId;
   readonly snapshot: EngineSnapshot;
@@ -83,7 +83,7 @@ interface Unlocked extends KeyRange {
 /** A read has the age of its transaction, or gets one at its first wait. */
 export type Aged<Request> = Request & { readonly age?: Age | undefined };
 
-/** More would only slow each other down, until none finishes in time. */
+/** Limits concurrent counts. More would slow each other down until none finishes in time. */
 const COUNTS_MAX = 4;
 const NO_ITEMS: ScanPage<never> = { entries: [], hasMore: false };
 
@@ -150,7 +150,7 @@ export class ReadRequests {
     return this.#options.lockWaits.waitFor(shardId, lock, { ...wait, bytes: 0 });
   }
 
-  /** Reserves the key, because the next transaction would lock it during the second read round. */
+  /** Waits for the lock and reads again. Reserves the key, or a new transaction would lock it. */
   async #readAgain<Request extends ShardScan | ShardCount, Result>(
     { lock, request, deadline }: { lock: Lock; request: Aged<Request>; deadline: number },
     read: (again: Aged<Request>) => Promise<Result>,
@@ -170,7 +170,7 @@ export class ReadRequests {
     return claimValue(this.readValue(replica, request.key), request.budget);
   }
 
-  /** The applied state, whatever the locks. */
+  /** Reads the key from the applied state, and ignores locks. */
   readValue(replica: KvReplica, userKey: Uint8Array): GetResult {
     const machine = replica.machine;
     const key = dataKey(userKey);
@@ -204,7 +204,7 @@ export class ReadRequests {
         const call = { deadline, signal: request.signal, isContinued: request.isContinued };
         const wanted = { ...readable, limit, reverse, call, budget };
         const decode = this.#decode.bind(this, shardId);
-        // LevelDB would step over the tombstones of this shard, and of all empty ones that follow.
+        // Skip an empty shard: LevelDB would step over its tombstones, and those of the next ones.
         const isEmpty = replica.machine.exactKeys === 0;
         const { entries, hasMore } = await (isEmpty ? NO_ITEMS : this.#pages.read(wanted, decode));
         if (entries.length === 0 && lock !== undefined) {
@@ -235,7 +235,7 @@ export class ReadRequests {
     return claimPage({ items, ...(next && { next }) }, budget);
   }
 
-  /** Takes the snapshot in the turn in which the read is released. Locks end it like a scan. */
+  /** Takes the snapshot in the turn in which the read is released. Stops at a locked key. */
   count(request: Aged<ShardCount>, deadline: number): Promise<CountResult> {
     const scan = { ...request.range, reverse: false };
     return this.#options.shards.whenOpen(
@@ -260,7 +260,7 @@ export class ReadRequests {
     deadline: number,
   ): Promise<KeyCount> {
     const { engine, clock } = this.#options;
-    // A restore verifies what is on disk.
+    // A restore does not use the counter, because it must verify what is on disk.
     const count = backupId === undefined ? replica.machine.exactKeys : undefined;
     const shard = nativeRange(replica.meta);
     if (count === 0 || (count !== undefined && rangeCovers(range, shard))) return { count };

@@ -50,9 +50,9 @@ import { costOf, writeTurns } from './write-turns.ts';
 export interface ShardWrite<Command = WriteCommand> extends Omit<QueuedCall, 'deadline'> {
   readonly shardId: ShardId;
   readonly command: Command;
-  /** Set from its first wait on. */
+  /** The request's priority against transactions. It is assigned at the first wait. */
   readonly age?: Age;
-  /** Holds delay the command for a limited time from then. Defaults to its first wait for one. */
+  /** Holds delay the command until `HOLD_MS` after this time. Defaults to its first such wait. */
   readonly heldSince?: number;
 }
 
@@ -80,7 +80,7 @@ interface Attempt<Result> {
   readonly request: ShardWrite<ShardCommand>;
   readonly address: Address;
   readonly deadline: number;
-  /** Undefined if the command needs no turn. */
+  /** The command's cost in the shard's queue (`write-turns.ts`). Undefined if it is not queued. */
   readonly cost: number | undefined;
   /** An earlier attempt has reserved the keys, until the request ends. */
   readonly hasReserved: boolean;
@@ -191,7 +191,7 @@ export class WriteRequests {
     });
   }
 
-  /** Undefined if no lock, hold or full lock table stands in the way. */
+  /** Waits and retries if a lock, hold or full lock table blocks the command. Else undefined. */
   #postpone<Result>(replica: KvReplica, attempt: Attempt<Result>): Promise<Result> | undefined {
     const { holds, lockAdmission } = this.#options;
     const { request, deadline } = attempt;
@@ -305,12 +305,12 @@ export class WriteRequests {
     if (!replica.hasAppliedOwnTerm && needsTime(command)) {
       return shards.whenReadable(address, { deadline, wantsEngine: true }, () => {});
     }
-    // Each retry would add the keys to a log that cannot be compacted meanwhile.
+    // Reject a repeated merge, which would add its keys to a log that cannot be compacted yet.
     if (command.type === 'merge' && replica.pendingMerge !== undefined)
       throw new MatrixError('OVERLOADED', `Shard ${replica.shardId} waits to apply a merge`);
-    // A restore visits every shard, and would wait for the frozen one.
+    // A merge must not wait for a restore, because the restore would wait for the frozen source.
     if (command.type === 'merge') return undefined;
-    // Only a read proves it, because a new leader may not have applied the end of the restore.
+    // Confirm with a read, because a new leader may not have applied the end of the restore.
     if (shards.isClosed(replica)) return shards.whenOpen(address, { deadline }, () => {});
     const entries = claimsOf(command);
     const transaction = transactionOf(command);
@@ -364,7 +364,7 @@ export class WriteRequests {
           'The write duplicates a call whose response the client has already acknowledged';
         return invalid(text);
       }
-      // A session stores these, so they are the results of another kind of command.
+      // These come from the session, so the stamp was already used for another kind of command.
       case 'written':
       case 'batch-written':
       case 'deleted':
@@ -387,7 +387,7 @@ function transactionOf(command: ShardCommand): Transaction | undefined {
   return 'transaction' in command ? command.transaction : undefined;
 }
 
-/** For a node that does not know cluster version 5 yet, and so starts no transaction. */
+/** The error for a batch across shards, from a node that has not learned cluster version 5. */
 function keysApart(writes: readonly BatchEntry[], meta: ShardMeta): MatrixError {
   const keyOf = (isInRange: boolean): string => {
     const found = writes.find(({ key }) => rangeContains(meta, key) === isInRange);

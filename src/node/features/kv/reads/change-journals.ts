@@ -14,7 +14,7 @@ interface Journal extends ChangeListener {
   readonly changes: { readonly key: string; readonly version: number }[];
 }
 
-/** All journals of the store are dropped at either limit. */
+/** All journals of the store are dropped after this time, or above `BYTES_MAX`. */
 const KEPT_MS = 5000;
 const BYTES_MAX = 4 * 1024 * 1024;
 const CHANGE_BYTES = 80;

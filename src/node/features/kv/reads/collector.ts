@@ -36,7 +36,7 @@ export interface CollectorOptions extends Pick<StoreContext, 'clock' | 'storeId'
   readonly pins: Pins;
 }
 
-/** reads.proto describes the fields of this and the next two. */
+/** reads.proto describes the fields of `Collect`, `Collected` and `Confirm`. */
 export interface Collect {
   readonly keys: readonly Uint8Array[];
   readonly scan?: ScanRequest | undefined;
@@ -136,7 +136,7 @@ export class Collector {
     return { mark, page };
   }
 
-  /** Reads the keys or pins the range, in the step that finds no lock. */
+  /** Reads the keys or pins the range, synchronously after it has found no lock on them. */
   #readUnlocked(call: Call): Promise<Partial<Collected>> {
     const { shards, pins } = this.#options;
     const { address, selection, deadline } = call;
@@ -155,7 +155,7 @@ export class Collector {
     });
   }
 
-  /** Without a hold the attempt fails, because the keys could be locked again and again. */
+  /** Waits for the lock and reads again. Without a hold it waits at most once: locks may recur. */
   async #afterLock(lock: AnyLock, call: Call): Promise<Partial<Collected>> {
     const { request, address, hold, age, deadline } = call;
     if (age === undefined || hold?.isOver === true) return {};

@@ -38,11 +38,11 @@ interface Read {
   readonly keepHolds?: boolean | undefined;
 }
 
-/** These attempts follow each other without a backoff. */
+/** The number of initial attempts that run without a backoff. */
 const EAGER_ATTEMPTS = 4;
 const BACKOFF = { firstMs: 2, maxMs: 250 };
 const RELEASE_MS = 250;
-/** So short a page rarely crosses a shard boundary, and is cheap to read again. */
+/** A page of at most this many items rarely spans shards, and is cheap to read again. */
 const FEW_ITEMS = 100;
 
 export class ConsistentReads {
@@ -64,7 +64,7 @@ export class ConsistentReads {
     });
   }
 
-  /** A page of one part needs neither a mark nor a journal, so a likely one is read without. */
+  /** Reads a page that is likely to be in one shard directly, without a mark or a journal. */
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult> {
     const { clock, router, ranges } = this.#options;
     const halfTime = (clock.now() + call.deadline) / 2;
@@ -145,7 +145,7 @@ export class ConsistentReads {
     }
   }
 
-  /** Runs in the background, and only saves time: a hold that remains times out. */
+  /** Releases holds in the background. This is only an optimization, because holds time out. */
   #release(owner: HoldOwner, keys: readonly Uint8Array[]): void {
     const { clock, router } = this.#options;
     const call = { deadline: clock.now() + RELEASE_MS, whenStalled: 'fail' } as const;

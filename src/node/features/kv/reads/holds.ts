@@ -26,12 +26,12 @@ export interface Hold {
 
 type Write = ShardWrite<ShardCommand>;
 
-/** The `id` of a transaction, which its age alone identifies. */
+/** The owner id of a transaction's holds. Its start time alone identifies the transaction. */
 export const TRANSACTION_OWNER = 0;
 
-/** The life of a hold. Holds can overlap forever, so it also bounds a command's total wait. */
+/** How long a hold lasts. It also bounds a command's total wait, as holds can overlap forever. */
 export const HOLD_MS = 250;
-/** Beyond these, a read goes without a hold. */
+/** Beyond these limits, a read proceeds without a hold. */
 const HOLDS_PER_SHARD_MAX = 256;
 const BYTES_MAX = 16 * 1024 * 1024;
 const HOLD_BYTES = 1024;
@@ -114,7 +114,7 @@ export class Holds implements WriteHolds {
   }
 }
 
-/** `resolve` has none, because readers wait for it. */
+/** The keys for which a hold can delay the command. Readers wait for `resolve`, so it has none. */
 function changedKeysOf(command: ShardCommand): readonly Uint8Array[] {
   if (command.type === 'expire') return command.keys;
   return entriesOf(command).flatMap(({ type, key }) => (type === 'check' ? [] : [key]));

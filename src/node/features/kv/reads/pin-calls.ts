@@ -19,7 +19,7 @@ export type PinCallOptions = Pick<RouterOptions, 'transport' | 'addressBook' | '
 
 export type CallPins = (storeId: StoreId, call: PinCall) => Promise<ScanResult>;
 
-/** The transport rejects with the store's own errors too. A retry would only repeat these. */
+/** Errors of the remote store that are passed on unchanged, because a retry would repeat them. */
 const FINAL_CODES: readonly ErrorCode[] = ['SNAPSHOT_GONE', 'TOO_LARGE'];
 
 export function pinCaller(

@@ -42,7 +42,7 @@ interface NewPin {
 }
 
 interface Pin extends Pinned, KeyRange {
-  /** A repeated collect may have pinned another state of the same shard. */
+  /** The shard's version. A repeated collect may have pinned another state of the same shard. */
   readonly version: number;
 }
 
@@ -62,12 +62,12 @@ interface Memtable {
   readonly user: string;
 }
 
-/** Each makes a checkpoint save the old values of the keys that it writes (ADR 0036). */
+/** Limited because a checkpoint must save before-images for each open snapshot (ADR 0036). */
 const SNAPSHOTS_MAX = 64;
 /** A pin retains the engine's memtables, which are replaced after about this many bytes. */
 const MEMTABLE_BYTES = 4 * 1024 * 1024;
 const MEMTABLES_MAX = 16;
-/** So many expired snapshots are remembered, to tell their clients the reason. */
+/** How many expired snapshots are remembered, to tell their clients the reason. */
 const EXPIRED_MAX = 256;
 const ONE_KEY = { limit: 1, reverse: false, keysOnly: false };
 
@@ -87,7 +87,7 @@ export class Pins {
   add(id: string, { replica, range, mark, user }: NewPin): void {
     assert(replica.isFlushed, 'A range was pinned before the flush');
     const open = this.#open.get(id) ?? this.#admit(user);
-    // The bounds are views of a whole frame.
+    // Copy the bounds, because they are views that would retain the whole frame.
     const bounds = { start: Uint8Array.from(range.start), end: Uint8Array.from(range.end) };
     const snapshot = this.#options.engine.snapshot([dataRange(bounds)]);
     open.pins.push({ ...bounds, ...mark, snapshot, clock: replica.machine.clock });
@@ -96,7 +96,7 @@ export class Pins {
     this.#renew(id);
   }
 
-  /** Fails with SNAPSHOT_GONE. */
+  /** Renews or closes the snapshot, and reads the requested keys. Fails with SNAPSHOT_GONE. */
   async handle(call: PinCall): Promise<ScanResult> {
     const { snapshotId, keys = [], scan } = call;
     if (call.close === true) this.#close(snapshotId);
@@ -135,7 +135,7 @@ export class Pins {
     for (const id of this.#open.keys()) this.#close(id);
   }
 
-  /** The rejection is final, because the caller must not keep its pins elsewhere while it waits. */
+  /** A rejection forbids retries, because the caller must not wait while it has other pins. */
   #admit(user: string): OpenReadSnapshot {
     const number = Math.floor(this.#writtenBytes / MEMTABLE_BYTES);
     const retained = this.#retained(number);

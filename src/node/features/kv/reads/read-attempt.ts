@@ -27,13 +27,13 @@ export interface ReadAttemptOptions {
   readonly held: Uint8Array[];
 }
 
-/** Ends an attempt, and never reaches a client. */
+/** Thrown to end an attempt whose keys changed or are locked. It never reaches a client. */
 export const CONFLICT = new MatrixError('UNAVAILABLE', 'The keys have changed', { retry: 'no' });
 
 export class ReadAttempt {
   readonly #options: ReadAttemptOptions;
   readonly #parts: Confirm[] = [];
-  /** The last part began after all others had returned, so it shows the moment of the read. */
+  /** True if the last part began after all others had returned, so it needs no confirmation. */
   #isLastAlone = false;
 
   constructor(options: ReadAttemptOptions) {

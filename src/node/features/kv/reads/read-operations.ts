@@ -38,7 +38,7 @@ export const COLLECT: ShardOperation<
 > = {
   name: 'collect',
   keyOf: routingKeyOf,
-  // Any one key, because a hot shard is not split between the keys of a sample.
+  // Report only one key as a load sample, because a hot shard is not split within a sample.
   keysOf: ({ keys, scan, time }) => [keys[time % keys.length] ?? firstKeyOf({ keys, range: scan })],
   isWrite: () => false,
   isBudgeted: true,

@@ -79,7 +79,7 @@ export class ReadSnapshots {
         return formatSnapshot(snapshot);
       } catch (error) {
         void this.#close(snapshot);
-        // With its pins closed, the client may try again.
+        // The pins are being closed, so replace the final error with one that the client may retry.
         throw hasCode(error, 'OVERLOADED') ? new MatrixError(error.code, error.text) : error;
       }
     });

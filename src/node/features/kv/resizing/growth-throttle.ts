@@ -27,7 +27,6 @@ const CAPACITIES_MAX = 2;
 const THROTTLE_MS_MAX = 5000;
 const RETRY_AFTER_MS = 50;
 
-/** When throttling began, and at which generation of the shard. */
 interface Throttling {
   readonly generation: number;
   readonly sinceMs: number;

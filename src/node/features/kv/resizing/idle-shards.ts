@@ -34,9 +34,9 @@ interface SeenCold extends Seen {
   readonly followedAt: number;
 }
 
-/** Far below the load of the parts of a split, so that merges and splits do not alternate. */
+/** The top request rate of a cold shard. It is low so that merges and splits do not alternate. */
 const COLD_RATE_MAX = 5;
-/** Each part that moves costs two scans of the rest, so the work grows with the square. */
+/** The most keys of a cold shard. Each moved part scans the rest twice, so work is quadratic. */
 const KEYS_MAX = 500_000;
 /** A new leader needs this long to measure the load. */
 const MEASURE_MS = 12_000;
@@ -67,7 +67,7 @@ export class IdleShards {
     return (isLongEmpty || isLongCold) && machine.merges.canFreeze;
   }
 
-  /** Restarts the time. */
+  /** Restarts the time for which the shard must stay empty or cold. */
   postpone(replica: KvReplica): void {
     this.#empty.delete(replica);
     this.#cold.delete(replica);
@@ -81,7 +81,7 @@ export class IdleShards {
     const before = this.#empty.get(replica);
     const isSame =
       before?.meta.epoch.generation === meta.epoch.generation && before.lastVersion === lastVersion;
-    // Otherwise a run of empty shards would wait again after each of its merges.
+    // Keep the time after a merge, or a run of empty shards would wait again after each one.
     const hasGrown = before !== undefined && compareBytes(meta.start, before.meta.start) < 0;
     const since = isSame || (hasGrown && !isKept) ? before.since : clock.now();
     this.#empty.set(replica, { meta, lastVersion, since });
@@ -104,7 +104,7 @@ export class IdleShards {
     return now - since >= mergeAfterMs && now - followedAt >= Math.min(mergeAfterMs, MEASURE_MS);
   }
 
-  /** A split restarts the time unless it prepares a merge. A merge does not. */
+  /** The previous observation. A split discards it unless it prepares a merge. A merge keeps it. */
   #coldBefore(replica: KvReplica): SeenCold | undefined {
     const { meta, shardId } = replica;
     const lastVersion = this.#options.merges.tailSplits.takeTurn(shardId)?.lastVersion;

@@ -90,7 +90,7 @@ export class LocalMerges {
     }
   }
 
-  /** Undefined unless the replica is frozen and in service. */
+  /** The state for the target. Undefined unless the replica is frozen and in service. */
   async sourceOf(replica: KvReplica): Promise<MergeSource | undefined> {
     const { shards, flushed } = this.#options;
     const { shardId } = replica;
@@ -104,7 +104,7 @@ export class LocalMerges {
     replica.requestFlush();
     enqueue(replica);
     await nextTurn();
-    // Otherwise the store may be deleting or replacing them.
+    // If the replica is no longer the source, the store may be deleting or replacing its keys.
     if (!this.#isSource(replica)) return undefined;
     const keys: MovedKey[] = [];
     try {

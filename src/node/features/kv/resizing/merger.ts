@@ -45,9 +45,9 @@ const CHECK_MS = 1000;
 const COMMAND_MS = 5000;
 /** Bounds the probes of one check while a store is down and thousands of shards are empty. */
 const FAILURES_MAX = 16;
-/** A merge pauses its target, and keeps it from splitting. */
+/** Keys move only into a target below this request rate, as a merge pauses it and blocks splits. */
 const TARGET_RATE_MAX = 100;
-/** One log entry carries the source's keys, and applying it blocks the store. */
+/** Limits one merge, because one log entry carries the keys, and applying it blocks the store. */
 const MOVED_MAX: ShardSize = { sizeBytes: 2 * 1024 * 1024, keys: 10_000 };
 
 export class Merger {
@@ -102,7 +102,7 @@ export class Merger {
     return counters.keys > keys || (counters.keys > 1 && counters.sizeBytes > sizeBytes);
   }
 
-  /** One at a time, because the range of a frozen shard is unavailable. */
+  /** Merges one shard at a time, because the range of a frozen shard is unavailable. */
   async #mergeQueued(): Promise<void> {
     this.#isMerging = true;
     for (let failures = 0; failures < FAILURES_MAX; ) {
@@ -139,7 +139,7 @@ export class Merger {
     const next = { start: meta.end, end: EMPTY, limit: 1 };
     const [route] = (await prophet.routes(next, clock.now() + PROBE_TIMEOUT_MS)).routes;
     if (route === undefined || !equalBytes(route.shard.start, meta.end)) return;
-    // Prophet knows the size only from the leader.
+    // Without a leader, Prophet does not know the size of the target.
     if (keys > 0 && route.leader === undefined) return;
     const { reads, writes } = route.load ?? NO_LOAD;
     const fits = sizeBytes + route.sizeBytes <= mergedBytesMax && reads + writes < TARGET_RATE_MAX;
@@ -167,7 +167,7 @@ export class Merger {
     await this.#probe(replica.meta, { tail: replica.shardId, rest, lastVersion });
   }
 
-  /** Stores learn a version before Prophet commits it, and only then can it delete a shard. */
+  /** Asks Prophet: it deletes shards only at a committed version, which stores learn earlier. */
   async #isEnabled(version: number): Promise<boolean> {
     if (this.#committedVersion >= version) return true;
     const { clock, prophet } = this.#options;

@@ -66,7 +66,7 @@ export class Recounter {
   }
 }
 
-/** A shard that was never written may await a restore. Without a count it does not merge either. */
+/** Skips an unwritten shard, which may await a restore. Without a count it also cannot merge. */
 function needsRecount(replica: KvReplica): boolean {
   const { size, phase: state } = replica.machine;
   if (!replica.isLeader || size.accuracy === 'exact') return false;

@@ -86,7 +86,6 @@ export class SplitPlanner implements Planner {
     this.#stepBytes = Math.ceil(shard.sizeBytes / count);
   }
 
-  /** The total size of the entries added so far. */
   get measuredBytes(): number {
     return this.#measuredBytes;
   }

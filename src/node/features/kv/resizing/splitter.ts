@@ -28,7 +28,7 @@ export interface SplitterOptions
 const PROPOSAL_TIMEOUT_MS = 10_000;
 /** The delay after a failure, for example while Prophet is unavailable. */
 const RETRY_MS = 1000;
-/** Each attempt scans a shard, which is in vain while the cluster is at its limit of shards. */
+/** The pause while the cluster is at its shard limit, because each attempt wastes a scan. */
 const AT_LIMIT_RETRY_MS = 60_000;
 /** More concurrent splits would compete for disk reads and flood Prophet with id requests. */
 const SPLITS_MAX = 16;

@@ -9,13 +9,13 @@ import type { KvShards } from '../kv-shards.ts';
 export interface TailSplit {
   readonly tail: ShardId;
   readonly rest: ShardId;
-  /** The version at which the whole shard was due. */
+  /** The shard's version counter when it became due to merge, before the split. */
   readonly lastVersion: number;
 }
 
 /** Time enough for the tail to be counted and merged, even under a new leader. */
 const DEFER_MS = 20_000;
-/** After a longer delay, the shard may have been busy since it was due. */
+/** A split is ignored after this time, because the shard may have been busy since then. */
 const TURN_MS_MAX = 120_000;
 const PARTS_MAX = 64;
 

@@ -18,7 +18,7 @@ export interface DeleteKeysCommand extends WriteHeader {
   readonly type: 'delete-keys';
   /** The start of the range. */
   readonly key: Uint8Array;
-  /** Where the deletion continues, or empty if it is complete. A retry gets it too. */
+  /** Where the deletion continues, or empty if it is complete. The result stores it for retries. */
   readonly next: Uint8Array;
   /** The shard's version counter when the leader began the list. */
   readonly lastVersion: number;

@@ -18,7 +18,7 @@ import { decodeRestoreCommand } from './restore/restore-commands.ts';
 import { decodeShardCommand, entriesOf } from './shard-command.ts';
 import { ValueMetadataCache } from './value-metadata-cache.ts';
 
-/** `clock` is the node's. Only a leader's timestamps depend on it. */
+/** `clock` is the node's local clock. Only a leader's timestamps depend on it. */
 export function kvKind(clock: Pick<Clock, 'now'>): ShardKind<KvMachine> {
   const metadata = new ValueMetadataCache();
   return {
@@ -34,7 +34,7 @@ export function kvKind(clock: Pick<Clock, 'now'>): ShardKind<KvMachine> {
   };
 }
 
-/** The same commands that the leader admits as new data. */
+/** True for the commands that the leader's admission treats as new data. */
 function addsData(stamped: Uint8Array): boolean {
   const bytes = readTimestamped(stamped)?.command ?? stamped;
   if (kindOf(bytes) === KIND.restore)

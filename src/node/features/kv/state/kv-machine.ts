@@ -138,7 +138,7 @@ export class KvMachine implements StateMachine {
     return this.#values;
   }
 
-  /** Unlike `counters`, it can be negative. */
+  /** The raw size. Unlike `counters`, it can be negative while the leader recounts. */
   get size(): ShardSize & { readonly accuracy: Accuracy } {
     return this.#values.size;
   }
@@ -166,7 +166,7 @@ export class KvMachine implements StateMachine {
     return this.#records.get(key, flushed);
   }
 
-  /** As of the last applied entry. 0 if the key is absent. */
+  /** The size of the key's value as of the last applied entry, or 0 if the key is absent. */
   valueBytesOf(key: Uint8Array, flushed: RecordReader): number {
     return this.#values.metadataOf(key, flushed)?.valueBytes ?? 0;
   }
@@ -383,7 +383,7 @@ export class KvMachine implements StateMachine {
     return events;
   }
 
-  /** A timestamp, because a replica that loads the clock loses the time since the last one. */
+  /** A command that saves the shard clock. Loading the clock loses the time since its last save. */
   leaderState(term: Term): Uint8Array | undefined {
     return this.clock.isRunning ? withTimestamp(this.clock.leaderTime(term), EMPTY) : undefined;
   }
@@ -492,6 +492,6 @@ export class KvMachine implements StateMachine {
 
 function resultOfDuplicates(result: CommandResult): CommandResult {
   if (result.type === 'prepared') return { type: 'prepared-before' };
-  // The duplicate may belong to another transaction of the same call.
+  // Do not store `committed`, because a duplicate may come from another transaction of the call.
   return result.type === 'committed' ? { ...result, type: 'batch-written' } : result;
 }

@@ -7,7 +7,7 @@ import { finishRecord, readRecord, recordWriter } from '../../../core/storage/ch
 export interface StoredLifetime {
   /** When the key expires, on the shard's clock. */
   readonly deadline?: number;
-  /** A lease lists the key with `boundVersion`, or else with its version. */
+  /** The key is bound to a lease, under `boundVersion` if that is set, and else under `version`. */
   readonly isLeased?: true;
   readonly boundVersion?: number;
 }

@@ -75,7 +75,7 @@ export type CommandResult =
 export interface LeaseEnd {
   readonly type: 'lease-ended';
   readonly bindings: readonly Binding[];
-  /** A marked expiry has ended the lease. It is stored as the kind `lease-expired`. */
+  /** An expiry with `isMarked` ended the lease. Such a result is stored as `lease-expired`. */
   readonly isExpired: boolean;
 }
 
@@ -218,7 +218,7 @@ export function decodeResult(bytes: Uint8Array): CommandResult {
   }
 }
 
-/** For a result from another node. Throws DecodeError. */
+/** Decodes a result from another node, which may be malformed. Throws DecodeError. */
 export function decodeRemoteResult(bytes: Uint8Array): CommandResult {
   if ((bytes[0] ?? KINDS.length) >= KINDS.length) throw new DecodeError('Unknown kind of result');
   return decodeResult(bytes);

@@ -120,7 +120,7 @@ export function routingKeyOf(command: ShardCommand): Uint8Array {
   }
 }
 
-/** The shard of this key decides a batch. That of a lease must, because it binds the keys. */
+/** The key whose shard decides a batch. With a lease it is the lease's name, to bind the keys. */
 export function primaryKeyOf(writes: readonly BatchEntry[]): Uint8Array {
   return leaseOf(writes)?.name ?? writes[0]?.key ?? EMPTY;
 }

@@ -7,7 +7,7 @@
 import type { ByteReader, ByteWriter } from '../../../../lib/kernel/byte-codec.ts';
 
 export interface ShardSize {
-  /** Of keys and values. */
+  /** The total size of the keys and values. */
   readonly sizeBytes: number;
   readonly keys: number;
 }

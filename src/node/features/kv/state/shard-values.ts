@@ -137,7 +137,7 @@ export class ShardValues {
     for (const one of found) this.#write(one, version);
   }
 
-  /** `expire` skips a locked key, and the next transaction may lock it again at once. */
+  /** Deletes updated keys that are overdue. `expire` skips locked keys, and locks can recur. */
   expireKept(found: readonly FoundKey[], batch: RecordReader): void {
     for (const { write, kept } of found) {
       if (kept?.deadline === undefined || !this.#options.clock.hasPassed(kept.deadline)) continue;
@@ -155,7 +155,7 @@ export class ShardValues {
     if (history.state.isKept) history.add({ type: 'put', key, value, version });
   }
 
-  /** Takes a key from a merged shard. That is no change, so watchers do not see it. */
+  /** Stores a key of a merged shard. The key does not change, so watchers see no event. */
   adopt({ key, value, version, isLeased, boundVersion, ttlMs }: MovedKey): void {
     const deadline = this.#options.clock.timestamp + ttlMs;
     const lifetime =

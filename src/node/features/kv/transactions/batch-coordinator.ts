@@ -55,12 +55,12 @@ interface Progress {
   versionFloor: number;
 }
 
-/** Doubles with each abort, so that a slow cluster still commits. */
+/** The first lock timeout. It doubles with each abort, so that a slow cluster still commits. */
 const LOCK_TIMEOUT_MS = 1000;
 const LOCK_TIMEOUT_MS_MAX = 4000;
-/** A large batch takes longer to apply. */
+/** The lock timeout grows by 1 ms for this many entries, because a large batch applies slowly. */
 const ENTRIES_PER_LOCK_MS = 8;
-/** The locked ranges are scanned one after another. */
+/** Each range extends the lock timeout, because the ranges are scanned one after another. */
 const LOCK_MS_PER_RANGE = 16;
 const BACKOFF = { firstMs: 2, maxMs: 100 };
 
@@ -213,7 +213,7 @@ export class BatchCoordinator implements Attempts<BatchResult> {
     return result;
   }
 
-  /** Runs in the background, and only saves time: a lock that remains times out. */
+  /** Releases locks in the background. This is only an optimization, because locks time out. */
   #releaseLocks({ transaction, sent: keys }: Progress, result: CommandResult | undefined): void {
     // The primary's leader resolves the locks of a commit.
     if (result?.type === 'committed' || keys.length === 0) return;

@@ -51,7 +51,7 @@ interface Proposed {
 /** Commands up to this size are limited only by their number, so large ones cannot block them. */
 const SMALL_BYTES = 1024;
 const SHARE = { older: 1 / 2, all: 3 / 4 };
-/** After a second, a router takes the leader for unresponsive. A retry regains its place. */
+/** Below the second after which a router deems a leader unresponsive. A retry keeps its place. */
 const WAIT_MS_MAX = 750;
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const WAITER_BYTES = 2048;
@@ -78,7 +78,7 @@ export class LockAdmission {
     return this.#admits(replica, demandOf(command));
   }
 
-  /** Call the returned function once, when the command has a result. */
+  /** Counts the command's locks as used. Call the returned function once, when it has a result. */
   take(shardId: ShardId, command: LockingCommand): () => void {
     const demand = demandOf(command);
     const proposed = this.#proposed.get(shardId) ?? { commands: new Set(), usage: NO_LOCKS };

@@ -25,7 +25,7 @@ export interface LockWaitsOptions extends Pick<StoreContext, 'clock' | 'observer
     abortNow(shardId: ShardId, holder: Transaction): void;
     isStuck(shardId: ShardId, holder: Transaction): boolean;
   };
-  /** The time from which the ages of transactions count. */
+  /** The current time of the `PriorityClock`. */
   priorityTime(): number;
 }
 
@@ -46,7 +46,7 @@ export interface WaitingWrite extends WaitingRequest {
 /** The waiters for one holder or reservation, in the order of their arrival. */
 type Queue = Set<(error?: MatrixError) => void>;
 
-/** Needed because a cancelled request leaves the node's budget, but waits until its deadline. */
+/** Bounds the waiters, because a cancelled request leaves the node's budget but keeps waiting. */
 const WAITING_BYTES_MAX = 64 * 1024 * 1024;
 const WAITER_BYTES = 2048;
 
@@ -65,7 +65,7 @@ export class LockWaits {
 
   /** Keeps younger transactions from locking these keys until `release`. */
   reserve(entries: readonly Claim[], known?: Age): Reservation {
-    // Any other request is younger than the transactions that have reached this node.
+    // A request without an age is younger than all transactions that have reached this node.
     const age = known ?? { startedAt: this.#options.priorityTime() + 1, id: EMPTY };
     const reservation = { age, entries };
     this.#reservations.add(reservation);
@@ -78,7 +78,7 @@ export class LockWaits {
     this.#forReservations.delete(reservation);
   }
 
-  /** Takes the locks on the write's keys. Returns undefined if it can be proposed now. */
+  /** Waits for older reservations or the conflicting `locks`. Undefined if the write can go on. */
   waitToWrite(
     shardId: ShardId,
     locks: readonly AnyLock[],

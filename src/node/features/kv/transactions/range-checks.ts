@@ -45,7 +45,7 @@ export async function checkRanges(
   attempt: RangeAttempt,
 ): Promise<readonly PreparedKey[]> {
   const { writes, ranges, sent, transaction } = attempt;
-  // A batch that is going to fail must not block the writers of its ranges.
+  // Verify before locking too, so that a batch that will fail does not block other writers.
   let verdicts = await verify(context, attempt);
   if (verdicts.every(Boolean)) {
     await lock(context, attempt, ranges);
@@ -79,7 +79,7 @@ function lock(
   sent.push(...added);
   const send = async (command: Unaddressed, locked: readonly KeyRange[]): Promise<void> => {
     const result = await context.send(command, call).run();
-    // The cache now has the shard's current range.
+    // The shard has changed. The response has updated the route cache, so divide the ranges again.
     if (result.type === 'keys-apart') await lock(context, attempt, locked);
     else if (result.type !== 'done') throw unexpected(result);
   };
@@ -110,7 +110,7 @@ async function verify(
   { scan }: TransactionContext,
   { ranges, call, transaction }: RangeAttempt,
 ): Promise<readonly boolean[]> {
-  // The budget would repeat the whole call, and each page is dropped before the next.
+  // Skip the budget, whose retry would repeat the whole call. Only one page is held at a time.
   const unbudgeted = { ...call, budget: undefined };
   const verdicts: boolean[] = [];
   let keys = 0;

@@ -36,7 +36,7 @@ const DECIDING: ReadonlySet<ShardCommand['type']> = new Set([
 
 interface Transact {
   readonly command: Unaddressed;
-  /** This node's clock. Both messages carry its time. */
+  /** This node's priority clock. The request and the response each carry the sender's time. */
   readonly priority: PriorityClock;
 }
 
@@ -98,7 +98,7 @@ export const TRANSACT: ShardOperation<'transact', TransactLeader, Transact, Comm
   },
 };
 
-/** For a result that the command cannot have. */
+/** The error for a result that the command cannot have. */
 export function unexpected({ type }: CommandResult): MatrixError {
   return new MatrixError('INTERNAL', `A shard responded to a command with ${type}`);
 }

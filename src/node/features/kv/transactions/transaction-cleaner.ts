@@ -31,7 +31,7 @@ export interface StuckLocks extends LockUsage {
 }
 
 interface Job {
-  /** Infinity while it runs. */
+  /** When the job runs next. Infinity while it is running. */
   dueAt: number;
   /** The time of its first run since the last success. */
   startedAt?: number | undefined;
@@ -83,7 +83,7 @@ export class TransactionCleaner {
     this.#checkLater();
   }
 
-  /** An older transaction needs a key that this one has locked. */
+  /** Aborts the holder without waiting for its timeout, because an older request needs its key. */
   abortNow(shardId: ShardId, holder: Transaction): void {
     // The lock may have been applied in the turn that is still being written.
     if (this.#jobs.get(shardId)?.has(locksName(holder)) !== true) this.update(shardId);

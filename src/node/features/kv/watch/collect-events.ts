@@ -44,7 +44,7 @@ const SOURCE_BYTES = 512 * 1024;
 /** The memory of an event, in addition to its stored size. */
 const EVENT_BYTES = 64;
 const READS_AT_ONCE = 16;
-/** An unavailable shard delays the events of the others by this long. */
+/** The timeout for reads from leaders. An unavailable shard delays other events this long. */
 const READS_MS = 2000;
 const LISTED_KEYS = 1000;
 
@@ -118,7 +118,7 @@ class Collector {
         this.pieces.push(piece);
         return;
       }
-      // A watcher that is far behind would start the feed there too.
+      // Start a feed only from the latest page, or it would begin as far behind as this watcher.
       if (page.isLatest) feeds.follow(piece, page);
       this.#add({ start: piece.start, end: earlierEnd(piece.end, page.shard.end) }, page);
       const rest = restOf(piece, page.shard.end);
@@ -138,7 +138,7 @@ class Collector {
     this.#add({ start, end: next ?? end }, { records: [{ position, events }], position });
   }
 
-  /** The other shards' events are still delivered. */
+  /** Records a shard's failure without failing the poll, so that other events are delivered. */
   #note(error: unknown): undefined {
     if (!(error instanceof MatrixError) || isFinal(error)) throw error;
     this.failure = error;
@@ -157,13 +157,13 @@ class Collector {
   }
 }
 
-/** A busy or unreachable shard must not always come first, and use up the size or time limit. */
+/** Starts at a random item, so that a busy or unreachable shard cannot always use up the limits. */
 function rotated<Item>(items: readonly Item[], random: Random): readonly Item[] {
   const first = items.length > 1 ? random.below(items.length) : 0;
   return [...items.slice(first), ...items.slice(0, first)];
 }
 
-/** A token joins shards of the same position, but each must be read even if another one fails. */
+/** Cuts a piece at shard bounds, so that each shard is read even if another one fails. */
 function* cutAtShards(piece: Piece, known: Sources['known']): Generator<Piece> {
   for (let rest: KeyRange | undefined = piece; rest !== undefined; ) {
     const end: Uint8Array = earlierEnd(rest.end, known(rest.start)?.end ?? rest.end);

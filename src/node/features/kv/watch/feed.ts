@@ -23,7 +23,7 @@ export interface Subscription {
 interface Subscriber {
   readonly piece: Piece;
   readonly wake: () => void;
-  /** Set when it is woken. */
+  /** The feed's position when it woke the subscriber. The piece has no change up to there. */
   quietUntil?: number;
 }
 
@@ -35,7 +35,7 @@ const RECORDS_MAX = 1024;
  * left for the time that they take to reconnect. A smaller one would cost more polls.
  */
 const RENEWAL_TURNOVER = 1 / 4;
-/** The group of the subscribers to more than one key. No key is empty. */
+/** The `#subscribers` key for watchers of ranges. It cannot collide, because no key is empty. */
 const RANGES = '';
 
 export class Feed implements KeyRange {
@@ -48,7 +48,7 @@ export class Feed implements KeyRange {
   #confirmed: number;
   /** A token with an older position is outdated: the history may soon lose that position. */
   #renewed: number;
-  /** The turnover of the history since `#renewed`. */
+  /** The fraction of the history's size limit that the shard has written since `#renewed`. */
   #turnover = 0;
   #tail: HistoryRecord[] = [];
   /** The records up to this position may lack their values. They only tell which keys changed. */
@@ -79,7 +79,7 @@ export class Feed implements KeyRange {
     this.#confirmed = Math.max(this.#confirmed, position);
   }
 
-  /** Only the leader can tell whether a position that is ahead of the feed exists. */
+  /** Whether the tail has the piece's next changes. Only the leader can verify a later position. */
   serves(piece: Piece): boolean {
     const { position } = piece;
     if (position < this.#floor || position > this.#confirmed) return false;
@@ -178,7 +178,7 @@ function isOneKey({ start, end }: KeyRange): boolean {
   return isNext && start.length > 0 && compareBytes(start, end.subarray(0, -1)) === 0;
 }
 
-/** A view would keep its whole frame or record in memory. */
+/** Copies the key and value, because a view would keep its whole frame or record in memory. */
 function copyOf(event: WatchEvent): WatchEvent {
   return { ...event, key: new Uint8Array(event.key), value: new Uint8Array(event.value) };
 }

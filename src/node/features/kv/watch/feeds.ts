@@ -36,13 +36,13 @@ interface Running {
   usedAt: number;
 }
 
-/** Also the time in which a feed notices a leader that has frozen. */
+/** How long a call waits at the leader. It also limits how soon a feed notices a hung leader. */
 const WAIT_MS = 5000;
 const CALL_MS = 2 * WAIT_MS;
 const UNUSED_MS = 15_000;
-/** A feed that fell out of the history would take the watchers of quiet keys with it. */
+/** A lagging feed skips values, or it would fall out of the history and fail idle watchers too. */
 const FEED_READ = { bytesMax: 512 * 1024, mayOmitValues: true } as const;
-/** For the tails of all feeds together, which exceed it by at most one page. */
+/** Limits the changes that all feeds keep in memory. They exceed it by at most one page. */
 const TAIL_BYTES_MAX = 16 * 1024 * 1024;
 
 export class Feeds {
@@ -96,7 +96,7 @@ export class Feeds {
       return;
     }
     const replaced = this.#feeds.overlapping(shard);
-    // Their watchers can then continue without asking the leader.
+    // Start at the lowest position of the replaced feeds, so their watchers need no leader.
     const position = replaced.reduce((lowest, old) => Math.min(lowest, old.position), latest);
     for (const old of replaced) this.#end(old);
     const feed = new Feed({ ...(replaced.length === 0 ? wanted : shard), position });
@@ -148,7 +148,7 @@ export class Feeds {
     // Trimming comes first, or every woken watcher would read the new changes from the leader.
     if (this.#bytes > TAIL_BYTES_MAX) this.#halveTails();
     this.#bytes -= feed.bytes;
-    // An idle shard leaves the memory to busy ones.
+    // The feed of an idle shard drops its tail, to leave the memory to busy ones.
     if (page.position === feed.position) feed.trim(0);
     feed.append(page);
     this.#bytes += feed.bytes;

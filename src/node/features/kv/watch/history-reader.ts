@@ -32,16 +32,16 @@ export async function readHistory(
 ): Promise<HistoryPage> {
   let page = await send(HISTORY, { ...request, key: request.range.start }, context, request.waitMs);
   const { shard, isLatest, omitsValues } = page;
-  // The origin's history can turn over unseen, so an older position must not be relied on.
+  // Report a full turnover to renew tokens, because the origin may trim its history unnoticed.
   const turnover = page.originEnd === undefined ? page.turnover : 1;
   const range = intersectRanges(request.range, shard);
   while (page.originEnd !== undefined) {
     const { originEnd, position: upTo } = page;
-    // The shard without an end keeps its history when it gives up its native keys.
+    // The last shard keeps its history even after it has given up its native keys.
     const key = originEnd.length === 0 ? KEY_OF_LAST_SHARD : lastKeyBefore(originEnd);
     const origin = { key, range, upTo, waitMs: 0, mayOmitValues: false };
     page = await send(HISTORY, { ...request, ...origin }, context);
-    // The origin was merged. A later split may have created another shard with the same end.
+    // The origin may have been merged, and a later split may have created a shard with its end.
     const isOrigin = equalBytes(page.shard.end, nativeEnd(originEnd));
     if (!isOrigin || page.position > upTo) throw historyGone(range);
   }

@@ -30,13 +30,13 @@ export interface HistoryRequest extends Pick<HistoryQuery, 'bytesMax' | 'isStric
   /** Selects the shard. It is the start of the range, unless the caller follows an origin. */
   readonly key: Uint8Array;
   readonly range: KeyRange;
-  /** Without it, the shard starts its history and returns its latest position. */
+  /** The position to read after. If absent, the shard starts its history and returns the latest. */
   readonly after?: number | undefined;
   /** Set if the caller follows an origin: the position at which the range left this shard. */
   readonly upTo?: number | undefined;
   /** How long to wait for a change. */
   readonly waitMs: number;
-  /** The end of the shard that the caller has read so far. It does not wait at another shard. */
+  /** The shard's end as the caller knows it. If the end has changed, the read does not wait. */
   readonly shardEnd?: Uint8Array | undefined;
   /** The caller accepts events without values if it is far behind. */
   readonly mayOmitValues?: boolean | undefined;
@@ -205,7 +205,7 @@ export class HistoryRequests {
       request.upTo === undefined ? intersectRanges(shard, request.range) : request.range;
     const merged = history.mergedSince(after, range);
     if (merged.some((one) => after < one.floor)) throw historyGone(range);
-    // The position stems from the merged shard, so this history need not reach back to it.
+    // The position comes from the merged shard, so this history need not reach back to it.
     const quiet = after < floor && merged.find((one) => rangeContains(one, range.start));
     if (quiet && request.upTo === undefined)
       return emptyPage(intersectRanges(shard, quiet), quiet.position);

@@ -5,12 +5,12 @@
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 
 const DELIVER_MS = 15_000;
-/** Longer than such a poll takes, so that each active watcher fails and tries another node. */
+/** How long polls fail. It outlasts one poll, so each active watcher tries another node. */
 const FAIL_MS = 5_000;
 /** The outage is over after this time without such a poll. */
 const QUIET_MS = 30_000;
 
-/** Must reach the client. A retry on this node would soon succeed, and hide the outage again. */
+/** This error must reach the client, because a local retry would succeed and hide the outage. */
 export class PartialOutageError extends MatrixError {}
 
 export class PartialOutage {

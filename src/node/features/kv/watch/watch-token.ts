@@ -25,7 +25,7 @@ export interface WatchScope {
 }
 
 const TOKEN_VERSION = 1;
-/** Shards split during a watch, and a listing adds pieces that join later. */
+/** Twice the shard limit, because shards split during a watch, and a listing adds pieces. */
 const PIECES_MAX = 2 * WATCH_SHARDS_MAX;
 
 /** Sorts adjacent pieces, and joins neighbours that have the same position. */
@@ -86,7 +86,7 @@ export function tooWide(): MatrixError {
   return new MatrixError('TOO_LARGE', text);
 }
 
-/** The checksum covers the range, so a token is rejected for any other. */
+/** The record key for the token's checksum, so that a token is rejected for any other range. */
 function keyOf({ start, end }: KeyRange): Uint8Array {
   return new ByteWriter().bytes(start).bytes(end).finish();
 }

@@ -39,7 +39,7 @@ export interface WatchesOptions extends Omit<Sources, 'feeds'> {
 const RESPONSE_MS = 500;
 /** The pause between rounds that neither found an event nor could wait for one. */
 const ROUND_GAP_MS = 5;
-/** Together they outlast an election. */
+/** A poll fails after this many failed rounds in a row, which together outlast an election. */
 const FAILED_ROUNDS_MAX = 3;
 
 export class Watches {

@@ -15,7 +15,7 @@ export interface Binding {
 export const PENDING_VERSION = 0;
 
 interface Expiry {
-  /** Watchers learn that the keys have expired. It needs cluster version 10. */
+  /** If set, watchers see the deletes as expiries. It needs cluster version 10. */
   readonly isMarked?: boolean;
 }
 
@@ -28,7 +28,7 @@ export type LeaseCommand = { readonly generation: number } & (
   | {
       readonly type: 'revoke';
       readonly lease: LeaseId;
-      /** Not in the log. If there are any, the leader checks the lease's keys against them. */
+      /** Not in the log. If there are any, the leader checks that they cover the lease's keys. */
       readonly writablePrefixes?: readonly Uint8Array[];
     }
   /** Removes bindings whose keys have been deleted or written again. */
@@ -44,7 +44,7 @@ export interface ExpireCommand extends Expiry {
 
 export type ExpiryCommand = LeaseCommand | ExpireCommand;
 
-/** Added to the position of the type. */
+/** The flag for `isMarked`, which is added to the command's index in `TYPES`. */
 const MARKED = 0x80;
 /** The position in this list is stored, so new entries go at the end. */
 const TYPES: readonly ExpiryCommand['type'][] = [
@@ -107,7 +107,7 @@ export function writeBindings(writer: ByteWriter, bindings: readonly Binding[]):
   for (const { key, version } of bindings) writer.bytes(key).u64(version);
 }
 
-/** Reads to the end. */
+/** Reads bindings until the input ends. */
 export function readBindings(reader: ByteReader): readonly Binding[] {
   const bindings: Binding[] = [];
   while (reader.remaining() > 0) bindings.push({ key: reader.bytes(), version: reader.u64() });

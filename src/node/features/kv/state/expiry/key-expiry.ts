@@ -35,7 +35,7 @@ export function expireKeys(
     if (!clock.hasPassed(current.deadline)) {
       timers.report(timerKey(key), current.deadline);
     } else if (locks.isLocked(key)) {
-      // The transaction has evaluated its condition on this version of the key.
+      // Keep a locked key, because its transaction has evaluated a condition on this version.
       timers.reportLocked(timerKey(key), clock.timestamp + LOCKED_RETRY_MS);
     } else {
       version ??= values.nextVersion();

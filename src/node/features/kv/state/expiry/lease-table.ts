@@ -25,16 +25,16 @@ export interface LeaseTableOptions {
 }
 
 interface LeaseState {
-  /** After the end: when the leader deletes the keys, if the caller of `end` has not done so. */
+  /** When the lease expires. Once it has ended: when the leader deletes any remaining keys. */
   readonly deadline: number;
   readonly ttlMs: number;
   readonly isEnded: boolean;
-  /** A marked expiry has ended it. */
+  /** The lease was ended by an `expire-lease` command with `isMarked`. */
   readonly isExpired?: boolean;
   readonly bindings: readonly Binding[];
 }
 
-/** In place of `isEnded`. */
+/** Stored instead of the `isEnded` byte if `isExpired` is set. */
 const EXPIRED = 2;
 const SWEEP_MS = 1000;
 const NOT_FOUND: CommandResult = { type: 'lease-not-found' };
@@ -157,7 +157,7 @@ function without(
   return bindings.filter((binding) => !names.has(nameOf(binding)));
 }
 
-/** Includes the version, because the key may be bound again after it was found stale. */
+/** Identifies a binding by key and version, because a stale key may have been bound again. */
 export function exactly({ key, version }: Binding): string {
   return `${version}/${toMapKey(key)}`;
 }

@@ -37,7 +37,7 @@ export class Timers {
     this.report(key, Number.POSITIVE_INFINITY);
   }
 
-  /** Tells the leader when to try again. It changes no state. */
+  /** Tells the leader the record's next deadline, without changing the replicated state. */
   report(key: Uint8Array, deadline: number): void {
     this.#changes.push({ key, deadline });
   }

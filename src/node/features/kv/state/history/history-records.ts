@@ -19,9 +19,9 @@ export interface HistoryRecord {
 
 /** The keys of a merged shard, which have no change after `floor`, up to `position`. */
 export interface MergedRange extends KeyRange {
-  /** The last position of that shard. Its changes are gone. */
+  /** The last position of the merged shard. Its history is discarded. */
   readonly floor: number;
-  /** Of the merge. */
+  /** This shard's position at the merge. */
   readonly position: number;
 }
 
@@ -52,14 +52,13 @@ export const NO_HISTORY: Readonly<HistoryState> = {
 };
 
 const RECORD_VERSION = 1;
-/** Of a state with merged ranges. */
+/** The record version of a state that has merged ranges. */
 const MERGED_VERSION = 2;
-/** A flag, a version and two lengths. */
+/** The stored overhead of an event: a flag, a version and two lengths. */
 const EVENT_BYTES = 17;
 /** `expired` needs cluster version 10. */
 const FLAG = { delete: 0, put: 1, expired: 2 } as const;
 
-/** The stored size. */
 export function sizeOfEvent({ key, value }: WatchEvent): number {
   return EVENT_BYTES + key.length + value.length;
 }

@@ -53,20 +53,20 @@ export interface Changes {
 export interface ReadChanges extends Changes {
   /** The fraction of the size limit that the records up to `position` take, with all their keys. */
   readonly turnover: number;
-  /** The same for the later records, estimated from the size of those that were read. */
+  /** The same fraction for the records after `position`, estimated from those that were read. */
   readonly backlog: number;
 }
 
-/** An entry of small commands can change far more, so its events are stored in parts. */
+/** Events are stored in records of about this size, because one entry can change far more. */
 const RECORD_BYTES = 128 * 1024;
-/** Bounds the number of small records that one large record pushes out. */
+/** A record counts as at least this size, so a large one evicts a bounded number of others. */
 const RECORD_BYTES_MIN = 256;
 /** These bound the time for which one read or one command blocks the event loop. */
 const RECORDS_AT_ONCE = 1000;
 const BYTES_AT_ONCE = 4 * 1024 * 1024;
-/** Every flush writes all merged ranges. */
+/** Limits the list of merged ranges, because it is rewritten with every change of the state. */
 const MERGED_BYTES_MAX = 32 * 1024;
-/** Two positions and two lengths. */
+/** The stored overhead of a merged range: two positions and two lengths. */
 const MERGED_RANGE_BYTES = 24;
 
 export class History {
@@ -165,7 +165,7 @@ export class History {
     this.#isDirty = true;
   }
 
-  /** No token continues past this point, unless nothing changes until the history starts again. */
+  /** Stops recording. Watch tokens become invalid, unless nothing changes before the next start. */
   stop(): void {
     if (!this.#state.isKept) return;
     Object.assign(this.#state, { isKept: false, originEnd: undefined, merged: [] });
@@ -228,7 +228,7 @@ export class History {
     this.#isDirty = false;
   }
 
-  /** The records stay in this shard, which is found by its end, because no split changes that. */
+  /** Starts the part's history. Older records stay in this shard, which its fixed end locates. */
   splitOff(part: ShardMeta, originEnd: Uint8Array, batch: ApplyBatch): void {
     const { isKept, bytesMax } = this.#state;
     if (!isKept) return;

@@ -66,7 +66,7 @@ export class KvResizing implements Resizing {
       const timestamp = readTimestamped(bytes)?.timestamp;
       return encodeResult({ type: this.#merge(merge, timestamp, shard) });
     }
-    // A frozen shard's keys are read from disk, and an empty one is deleted without a sweep.
+    // Flush now: a merge reads the keys from disk, and an empty shard is deleted without a sweep.
     if (maintenanceTypeOf(bytes) === 'freeze') shard.reportChange();
     return this.#state.apply(id, bytes, shard.batch);
   }

@@ -18,7 +18,7 @@ import { readTimestamped } from '../expiry/timestamped-command.ts';
 import { readSignedSize, type ShardSize, writeSignedSize } from '../shard-counters.ts';
 import { type MovedKey, readMovedKeys, writeMovedKeys } from './moved-keys.ts';
 
-/** All that remains of a frozen shard. */
+/** The state of a frozen shard that a merge carries to the target. */
 export interface MergeSource {
   readonly shardId: ShardId;
   readonly start: Uint8Array;

@@ -14,7 +14,7 @@ import type { MergeCommand, MergeSource } from './maintenance-commands.ts';
 
 export interface MergeState {
   readonly phase: 'idle' | 'frozen' | 'unconfirmed';
-  /** Of the split that made the shard's start a boundary. It is 0 if no merge preceded that. */
+  /** The generation of the split that created the shard's start. 0 if no merge preceded it. */
   readonly startGeneration: number;
 }
 
@@ -40,7 +40,7 @@ export class MergeParticipant {
     return this.state?.phase ?? 'idle';
   }
 
-  /** Does not cover leases, which only a scan can find. */
+  /** Whether the shard can freeze. The caller must also check for leases, which needs a scan. */
   get canFreeze(): boolean {
     const { values, table, meta } = this.#options;
     if (this.phase !== 'idle' || values.exactKeys === undefined || meta().end.length === 0)
@@ -92,7 +92,7 @@ export class MergeParticipant {
     const position = values.nextVersion();
     history.addMerged({ start, end: meta().start, floor: lastVersion, position });
     sessions.absorb(source.sessions, flushed);
-    // It may describe the keys of a lagging replica of the source.
+    // The shared cache may hold entries from a lagging local replica of the source.
     values.clearCache();
     for (const key of source.keys) values.adopt(key);
     this.state = { phase: 'unconfirmed', startGeneration };

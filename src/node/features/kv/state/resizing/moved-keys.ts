@@ -12,7 +12,7 @@ export interface MovedKey {
   readonly value: Uint8Array;
   readonly version: number;
   readonly isLeased: boolean;
-  /** As in the value record. It needs cluster version 10. */
+  /** See `StoredLifetime`. It needs cluster version 10. */
   readonly boundVersion?: number;
   /** The remaining time, because the two shards have different clocks. 0 if it has no TTL. */
   readonly ttlMs: number;

@@ -8,7 +8,7 @@ import { type KeyRange, rangesOverlap } from '../../../../../lib/kernel/bytes.ts
 const RANGES_MAX = 1024;
 
 export class LoadedRanges {
-  /** Undefined if the shard may have keys outside them. */
+  /** Undefined if the shard may have keys outside the loaded ranges. */
   #ranges: KeyRange[] | undefined;
 
   /** Must be called only while the shard has no keys. */

@@ -85,7 +85,7 @@ export interface LockRangesCommand {
   readonly ranges: readonly KeyRange[];
 }
 
-/** The range locks of one transaction, in all shards. Its commit lists each like a check. */
+/** The most range locks of a transaction, in all shards. Its commit lists each as a check. */
 export const TRANSACTION_RANGE_LOCKS_MAX = 1024;
 
 export type LockingCommand = PrepareCommand | LockRangeCommand | LockRangesCommand;

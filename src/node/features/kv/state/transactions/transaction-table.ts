@@ -39,8 +39,8 @@ export interface Lock extends AnyLock {
 export const TRANSACTIONS_MAX = 4096;
 export const TRANSACTION_BYTES_MAX = 16 * 1024 * 1024;
 /**
- * By command, because replicas below cluster version 14 have the lower limit. With more, the scans
- * of their holders would compete until the locks time out. The last command may exceed it.
+ * The most range locks in a shard, by command, because replicas below cluster version 14 have the
+ * lower limit. With more, scans would compete until locks time out. The last command may exceed it.
  */
 export const RANGE_LOCKS_MAX = { 'lock-range': 256, 'lock-ranges': 2048 } as const;
 
@@ -97,7 +97,7 @@ export class TransactionTable {
     const locks: AnyLock[] = [];
     const ranges: KeyRange[] = [];
     for (const { key, end } of claims) {
-      // Only one transaction can have both.
+      // One lookup suffices: a key lock and a range lock on one key have the same holder.
       const lock = this.#byKey.get(key) ?? (this.#ranges > 0 ? this.#byRange.at(key) : undefined);
       if (lock !== undefined) locks.push(lock);
       if (end !== undefined) ranges.push({ start: key, end });
@@ -205,7 +205,7 @@ export class TransactionTable {
     }
   }
 
-  /** Takes all records of the shard's state machine. Throws CorruptRecordError. */
+  /** Loads from the list of all records of the state machine. Throws CorruptRecordError. */
   load(records: readonly EngineEntry[]): void {
     this.#locks.load(records);
     this.#commits.load(records);

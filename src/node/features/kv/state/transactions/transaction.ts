@@ -1,5 +1,5 @@
-// A transaction is one attempt to commit a batch across shards (ADR 0050). The shard of the batch's
-// first key is its primary, which decides the outcome. The other shards hold locks until then.
+// A transaction is one attempt to commit a batch across shards (ADR 0050). Its primary, the shard
+// of the batch's lease or else of its first key, decides. The other shards hold locks until then.
 
 import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
 import { ByteReader, ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
@@ -15,7 +15,7 @@ import { CLIENT_ID_BYTES, type SessionStamp } from '../../../../../lib/kernel/wr
 export interface Transaction {
   /** An otherwise unused stamp of the coordinator's session: client id and sequence number. */
   readonly id: Uint8Array;
-  /** Of that stamp. It lets the primary drop the ids of earlier aborts. */
+  /** From the same stamp. It lets the primary drop the ids of earlier aborts. */
   readonly acknowledgedBelow: number;
   readonly primaryKey: Uint8Array;
   /** The priority time of the batch's first attempt. It only orders conflicting transactions. */
@@ -38,7 +38,7 @@ export interface Claim {
   readonly end?: Uint8Array;
 }
 
-/** The primary keeps it until every lock of the committed transaction is resolved. */
+/** The proof of a commit. The primary keeps it until every lock of the transaction is resolved. */
 export interface CommitRecord {
   readonly transaction: Transaction;
   readonly version: number;

@@ -8,7 +8,7 @@ import {
 } from '../../../../../lib/kernel/byte-codec.ts';
 import { view } from '../../../../../lib/kernel/bytes.ts';
 
-/** One field is set. */
+/** The new value of an increment, or the reason for its failure. */
 export type CounterOutcome = Pick<BatchedResult, 'value' | 'failure'>;
 
 /** The position in this list is stored. */

@@ -11,7 +11,7 @@ import { utf8, view } from '../../../../../lib/kernel/bytes.ts';
 import type { StoredLifetime, StoredValue } from '../record.ts';
 import type { CounterOutcome } from './counter-codec.ts';
 
-/** An increment also has its outcome. */
+/** A write with its update resolved. For an increment, it includes the outcome. */
 export interface Evaluated extends CounterOutcome {
   /** A put, unless the update cannot be applied. */
   readonly write: BatchEntry;
@@ -31,7 +31,7 @@ export function evaluateUpdate(write: BatchEntry, stored: StoredValue | undefine
   return write.type === 'put' ? keepLifetime(write, stored) : { write };
 }
 
-/** Saves the read, which a small batch could otherwise repeat for a thousand large values. */
+/** Rejects a long value without reading it, or a small batch could read a thousand large ones. */
 export function isTooLongToIncrement({ type }: BatchEntry, valueBytes: number): boolean {
   return type === 'increment' && valueBytes > COUNTER_BYTES_MAX;
 }
