@@ -1,5 +1,5 @@
-// The authenticator for all protocols. It turns the bearer token of a request, or else the
-// certificate of its connection, into a Credential. One that is given and wrong is never skipped.
+// The authenticator for all protocols. It turns a request's bearer token, or else its connection's
+// certificate, into a Credential. A wrong token never falls back to the certificate.
 
 import { isBearerToken, TOKEN_LENGTH_MAX } from '../kernel/bearer-token.ts';
 import type { Clock } from '../kernel/clock.ts';
@@ -24,15 +24,15 @@ export interface AccessControlOptions {
 
 /** The credentials of one connection. */
 export interface ClientConnection {
-  /** For a request with this `authorization` header. Repeating the previous one costs nothing. */
+  /** The credential for a request with this `authorization` header. The last one is cached. */
   credentialOf(authorization: string | undefined): Credential;
-  /** Unless it is `current`, the client must reconnect. It always is for a request with a token. */
+  /** A certificate that is not `current` needs a reconnect. Any token counts as `current`. */
   certificateState(authorization?: string): CertificateState;
-  /** The wall time from which the certificate is outdated at the latest, if it was accepted. */
+  /** The wall time by which an accepted certificate becomes `outdated`. */
   readonly outdatedAt?: number;
   /**
-   * For a token or a certificate that another verifier checks. Its verdict on a certificate becomes
-   * the state of the connection. Without one, the cluster's verdict counts.
+   * Returns a credential that another verifier checks. A verdict on a certificate becomes the
+   * connection's certificate state. If the verdict is undefined, the cluster's own applies.
    */
   delegate(
     method: 'token' | 'certificate',
@@ -41,8 +41,8 @@ export interface ClientConnection {
 }
 
 /**
- * A client presents its certificate only when it connects, and may have renewed it since.
- * `outdated`: it was accepted, but expires soon or is no longer trusted. `current` includes none.
+ * A client presents its certificate only when it connects, and may have renewed it since. An
+ * `outdated` one was accepted, but expires soon or is no longer trusted. Having none is `current`.
  */
 export type CertificateState = 'current' | 'outdated' | 'rejected';
 
@@ -89,7 +89,7 @@ export class AccessControl {
     return this.#options.policy !== undefined;
   }
 
-  /** Connects once per socket, for all of its requests. */
+  /** Returns the socket's cached ClientConnection, which all requests on the socket share. */
   connectionOf(socket: ClientSocket): ClientConnection {
     let connection = this.#connections.get(socket);
     if (connection === undefined) {

@@ -15,9 +15,9 @@ export interface AuditLogOptions {
 
 const WINDOW_MS = 1000;
 const DENIALS_PER_WINDOW_MAX = 10;
-/** The header is bounded, because the search would otherwise take quadratic time. */
+/** The pattern bounds the JWT header, because matching would otherwise take quadratic time. */
 const JWT = /eyJ[\w-]{1,1024}\.eyJ[\w-]+\.[\w-]*/;
-/** A user may paste a token where a name or a token id belongs. */
+/** Matches the secrets to redact, because a user may paste a token in place of a name or id. */
 const SECRET = new RegExp(`${TOKEN_PREFIX}[0-9a-f]{32,}|${JWT.source}`, 'g');
 
 export class AuditLog {

@@ -43,7 +43,7 @@ export interface Proof {
   readonly user: string;
   /** Set if the permissions do not come from the policy. */
   readonly builtIn?: 'superuser' | 'monitor';
-  /** Set if a keyspace vouches for the caller, who may then use nothing else. */
+  /** Set if a keyspace authenticated the caller, who may then use only that keyspace. */
   readonly keyspace?: string;
   readonly expiresAt: number;
   /** Whether the signer is still trusted. It is called for every operation, and must be fast. */
@@ -57,7 +57,7 @@ export interface ClientSocket {
 }
 
 export interface Verifiers {
-  /** Undefined if the client has presented no certificate. */
+  /** Verifies the client's certificate. Returns undefined if the client presented none. */
   readonly certificate?: ((socket: ClientSocket) => Proof | Denial | undefined) | undefined;
   /** Absent without `--service-account-keys`. */
   readonly serviceAccounts?: ServiceAccountVerifier | undefined;

@@ -1,6 +1,6 @@
-// What a client has presented, and the authorizer for all protocols. Every operation checks it
-// against the current policy and the time, so a revocation also reaches open connections. The
-// caller is looked up once per revision of the policy.
+// A Credential holds what a client has presented, and authorizes requests for all protocols. Every
+// operation checks it against the current policy and time, so a revocation also affects open
+// connections. The caller is looked up once per revision of the policy.
 
 import { EMPTY } from '../kernel/bytes.ts';
 import { type Clock, formatTime } from '../kernel/clock.ts';
@@ -98,14 +98,14 @@ export class Credential {
     return this.#caller?.user;
   }
 
-  /** False for a caller who must not use the memory that users share. It has no side effects. */
+  /** Whether the caller has any permission, and so may use shared memory. No side effects. */
   get hasPermissions(): boolean {
     if (this.#claim.type === 'unchecked') return true;
     const caller = this.#current(this.#claim);
     return caller.type === 'caller' && caller.grants.permissions.length > 0;
   }
 
-  /** Undefined unless the caller may use exactly one keyspace. It has no side effects. */
+  /** The caller's keyspace, if its grants name exactly one. Has no side effects. */
   get onlyKeyspace(): string | undefined {
     if (this.#claim.type === 'unchecked') return undefined;
     const caller = this.#current(this.#claim);
@@ -203,7 +203,7 @@ export class Credential {
     return this.#caller ?? UNKNOWN_TOKEN;
   }
 
-  /** Once per connection and action, because a line for each key would flood the log. */
+  /** Logs once per connection and action, because a line for each key would flood the log. */
   #auditSuperuser(action: string): void {
     this.#audited ??= new Set();
     if (this.#audited.has(action)) return;

@@ -29,7 +29,7 @@ export class PolicyIndex {
     return this.#tokens.get(hash);
   }
 
-  /** A certificate or a service account can name a user that the policy does not have. */
+  /** A user outside the policy, as a certificate or service account may name, has no access. */
   accessOf(name: string): UserAccess {
     const known = this.#access.get(name);
     if (known !== undefined) return known;

@@ -1,5 +1,5 @@
-// Adds the policy of a backup to that of a cluster. Nothing is removed or narrowed, so whoever
-// runs the restore keeps access. It takes one pass, because a policy may have 40,000 items.
+// Merges a backup's policy into a cluster's. Nothing is removed or narrowed, so whoever runs the
+// restore keeps access. The merge is a single pass, because a policy may have 40,000 items.
 
 import { MatrixError } from '../kernel/errors.ts';
 import {

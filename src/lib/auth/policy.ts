@@ -60,7 +60,7 @@ export function permissionKey(permission: Permission): string {
   return `${permission.type} ${'prefix' in permission ? toMapKey(permission.prefix) : ''}`;
 }
 
-/** Releases without keyspaces cannot read such roles. */
+/** Whether any role has a keyspace permission, which releases without keyspaces cannot read. */
 export function hasKeyspacePermission(roles: readonly Role[]): boolean {
   return roles.some(({ permissions }) => permissions.some(({ type }) => type === 'keyspace'));
 }

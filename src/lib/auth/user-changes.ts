@@ -15,13 +15,13 @@ export function hasOwnRole({ users }: Pick<Policy, 'users'>, name: string): bool
   return holders.length === 1 && holders[0]?.name === name;
 }
 
-/** The user goes last, so that a repetition finds it and finishes. */
+/** The changes that delete a user. The user goes last, so that a retry finds it and can finish. */
 export function deletionOf(policy: Policy, name: string): readonly PolicyChange[] {
   const types = hasOwnRole(policy, name) ? (['delete-role'] as const) : [];
   return [...types, 'delete-user' as const].map((type) => ({ type, name }));
 }
 
-/** Never empty: a request that names nothing gives a change that is rejected. */
+/** The changes that revoke these grants. An empty request yields one change, which is rejected. */
 export function revocationOf({ name, roles, permissions }: UserGrants): readonly PolicyChange[] {
   const ofRoles = { type: 'revoke-roles', user: { name, roles } } as const;
   if (permissions.length === 0) return [ofRoles];

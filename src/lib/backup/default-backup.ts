@@ -16,7 +16,7 @@ import {
 } from './retention/cluster-instances.ts';
 
 export interface Wanted {
-  /** Without it, the backup must be one of a whole cluster. */
+  /** The keyspace that the backup must hold. If absent, the backup must be of a whole cluster. */
   readonly keyspace?: string;
   /** Called only if several clusters have backups. */
   readonly preferredClusterId?: (() => Promise<string | undefined>) | undefined;
@@ -71,7 +71,7 @@ export async function defaultBackupName(
   return name;
 }
 
-/** One for each cluster. Only the manifest of a cluster's backup names its keyspaces. */
+/** Finds one backup per cluster. A whole-cluster backup names its keyspaces only in the body. */
 async function newestWithKeyspace(
   context: BackupContext,
   { backups, keyspace }: { readonly backups: readonly BackupSummary[]; readonly keyspace: string },
@@ -80,7 +80,7 @@ async function newestWithKeyspace(
     if (keyspaces === undefined) return false;
     if (onlyKeyspaces !== undefined) return onlyKeyspaces.some((one) => one.name === keyspace);
     const manifest = await readManifest(context, name).catch(asResult);
-    // The restore reports a manifest that it cannot read.
+    // An unreadable manifest counts as a match, so that the restore reports it.
     if (manifest instanceof BackupError) return manifest.reason !== 'missing';
     return manifest.keyspaces.some((one) => one.name === keyspace);
   };

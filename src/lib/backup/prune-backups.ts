@@ -31,7 +31,7 @@ export type PruneOptions = BackupContext &
 
 export interface PruneResult extends Pick<Selection, 'kept' | 'deleted' | 'unreadable'> {
   readonly deletedChunks: number;
-  /** Of changes. Absent if there were none to delete. */
+  /** The number of deleted segments of keyspace changes. Absent if there were none. */
   readonly deletedSegments?: number;
   readonly freedBytes: number;
   /** Why no chunk was deleted, as a message. During a backup, no manifest is deleted either. */
@@ -112,7 +112,7 @@ async function checkRetention(options: PruneOptions): Promise<void> {
   throw invalid(`Cannot keep ${keep} backups: keep at least 1`);
 }
 
-/** A mistyped location must not be created by the lock. */
+/** Whether any manifest or chunk exists. Writing a lock would create a mistyped location. */
 async function isLocation({ store, signal }: BackupContext): Promise<boolean> {
   for (const prefix of [MANIFESTS, CHUNKS]) {
     for await (const _ of store.list(prefix, signal)) return true;
@@ -141,7 +141,7 @@ function describeConflict(conflict: string): string {
   return `Nothing is deleted while a backup is running (${conflict}). Try again when it has ended. If it was killed, its lock expires within ${LOCK_EXPIRY_MS / 60_000} min`;
 }
 
-/** A reader locks before it reads its manifest, so one that got a deleted manifest shows up now. */
+/** Finds a reader of a deleted manifest. Readers lock before they read, so its lock exists now. */
 async function findLateReader(
   { kept }: Selection,
   { deleter, now }: Locked,

@@ -27,7 +27,7 @@ export class IdSets<Key> {
     if (set?.size === 0) this.#sets.delete(key);
   }
 
-  /** Undefined stands for no set. */
+  /** Moves the id between the sets of two keys. An undefined key means no set. */
   move(id: number, { from, to }: Readonly<Record<'from' | 'to', Key | undefined>>): void {
     if (from === to) return;
     if (from !== undefined) this.delete(from, id);

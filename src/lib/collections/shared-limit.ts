@@ -1,5 +1,5 @@
-// A limit that several tenants share. One tenant may take all of it, so a reserve on top keeps the
-// others from being locked out: each may take about half of what is left of that.
+// A limit that several tenants share. One tenant may take all of it, so an additional reserve keeps
+// the others from being locked out. Each tenant may take about half of the remaining reserve.
 
 const RESERVE_SHARE = 1 / 4;
 
@@ -13,7 +13,7 @@ export class SharedLimit {
   readonly #maxWithReserve: number;
   readonly #byTenant = new Map<string, number>();
   #total = 0;
-  /** What single tenants hold beyond the limit. It does not count against the reserve. */
+  /** The sum of what each tenant holds above `max`. It does not count against the reserve. */
   #excess = 0;
 
   constructor(max: number, reserveMax?: number) {
@@ -43,7 +43,7 @@ export class SharedLimit {
   add(tenant: string, amount: number): void {
     const before = this.#byTenant.get(tenant) ?? 0;
     const held = before + amount;
-    // The only tenant keeps its entry, which each of its requests would otherwise create again.
+    // A sole tenant keeps its entry, so that each of its requests need not recreate it.
     if (held === 0 && this.#byTenant.size > 1) this.#byTenant.delete(tenant);
     else this.#byTenant.set(tenant, held);
     this.#total += amount;

@@ -3,7 +3,7 @@
 import { ITEM_COST, type Steps } from '../kernel/steps.ts';
 
 const ITEMS_PER_STEP = 1024;
-/** The comparisons that the built-in sort needs for each of that many items. */
+/** The comparisons per item that the built-in sort needs for `ITEMS_PER_STEP` items. */
 const COMPARISONS = Math.log2(ITEMS_PER_STEP);
 
 /** The sort may modify `items`. */

@@ -10,9 +10,7 @@ export class AssertionError extends Error {
 /** Pass a function if the message is formatted, because formatting costs more than the check. */
 type Message = string | (() => string);
 
-/**
- * Throws AssertionError if `condition` is false. The message should include the relevant values.
- */
+/** Throws AssertionError if `condition` is false. Include the relevant values in the message. */
 export function assert(condition: boolean, message: Message): asserts condition {
   if (!condition) throw new AssertionError(textOf(message));
 }

@@ -1,6 +1,6 @@
 // The syntax of the tokens that clients send: visible ASCII, so that an HTTP header can carry them.
 
-/** Several times the size of a Kubernetes token. */
+/** The limit is several times the size of a Kubernetes token. */
 export const TOKEN_LENGTH_MAX = 8000;
 
 export function isBearerToken(text: string): boolean {

@@ -1,8 +1,8 @@
-// The memory budget as the modules below the servers see it. `node/server/admission.ts` implements
-// it (ADR 0037).
+// The interfaces through which modules below the servers use the node's memory budget.
+// `node/server/admission.ts` implements them (ADR 0037).
 
 export interface WaitLimit {
-  /** Absolute, on the node's clock. */
+  /** An absolute time on the node's clock. */
   readonly deadline: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -16,9 +16,9 @@ export interface ReadBudget {
   run<Result>(read: () => Promise<Result>, limit: WaitLimit): Promise<Result>;
   /** Throws if the result is unlikely to fit, which saves reading it. */
   check(): void;
-  /** Counts a result, or one more part of it. Throws if it does not fit: the caller drops it. */
+  /** Counts a result or a part of it. Throws if it does not fit, and the caller must drop it. */
   claim(bytes: number): void;
-  /** No result is expected soon: releases what is reserved and not claimed, for other reads. */
+  /** Frees the reserved but unclaimed memory for other reads. Call it if no result is due soon. */
   unreserve(): void;
 }
 

@@ -120,7 +120,6 @@ export class ByteReader {
   readonly #buffer: Buffer;
   #offset: number;
 
-  /** Starts reading at `offset`. */
   constructor(bytes: Uint8Array, offset = 0) {
     this.#buffer = view(bytes);
     this.#offset = offset;
@@ -163,7 +162,6 @@ export class ByteReader {
     return this.#buffer.subarray(at, at + length);
   }
 
-  /** The remaining bytes. */
   rest(): Uint8Array {
     return this.raw(this.remaining());
   }
@@ -228,7 +226,7 @@ export function writeList<Item>(
   return writer;
 }
 
-/** Throws DecodeError if `read` leaves bytes over. */
+/** Reads one value with `read`, and throws DecodeError if any bytes remain. */
 export function readWhole<Value>(reader: ByteReader, read: (reader: ByteReader) => Value): Value {
   const value = read(reader);
   reader.end();

@@ -47,7 +47,7 @@ export class BytesMap<Value> {
   }
 
   clear(): void {
-    // A cleared Map would keep its entries from minor GCs (`in-flight.ts`).
+    // Replaces the Maps, because minor GCs do not free a cleared Map's entries (`in-flight.ts`).
     if (this.#byHash.size > 0) this.#byHash = new Map();
     if (this.#others.size > 0) this.#others = new Map();
   }

@@ -1,7 +1,7 @@
 // Byte strings and key ranges. Keys are ordered as unsigned bytes, as in LevelDB. JavaScript's
 // string order (UTF-16) and locale order differ from that and must not be used for keys.
 
-/** For hot paths. Node defines the global as a getter, which V8 calls at every use. */
+/** Hot paths use this alias, because the global `Buffer` is a getter that V8 calls at each use. */
 export const NodeBuffer = Buffer;
 
 export const EMPTY: Uint8Array = new Uint8Array(0);

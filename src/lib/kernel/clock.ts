@@ -1,7 +1,7 @@
 // The interface to time. All code that waits or measures time uses a Clock, so that the simulator
 // can run minutes of cluster time in a second. Only this file uses the real clock.
 
-/** Node defines the global as a getter, which V8 calls at every use. */
+/** An alias, because the global `performance` is a getter that V8 calls at each use. */
 const PERFORMANCE = performance;
 
 export interface Timer {
@@ -12,7 +12,7 @@ export interface Timer {
 export interface Clock {
   /** Monotonic time in fractional milliseconds. Only differences are meaningful. */
   now(): number;
-  /** Milliseconds since 1970, for display and for session ids. Safety never depends on it. */
+  /** Milliseconds since 1970, for display, session ids and expiry. Safety never depends on it. */
   wallNow(): number;
   /** Runs `callback` once, no earlier than `delayMs` from now. */
   after(delayMs: number, callback: () => void): Timer;

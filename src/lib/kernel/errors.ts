@@ -155,7 +155,7 @@ export function cancelled(): MatrixError {
   return new MatrixError('UNAVAILABLE', 'The caller cancelled the request', { retry: 'no' });
 }
 
-/** Wraps the failure of one write when others may have been applied. */
+/** Gives an error an unknown outcome, because other writes of the call may have been applied. */
 export function inPart(error: MatrixError): MatrixError {
   const { code, text, retry } = error;
   return new MatrixError(code, text, { outcome: 'unknown', retry, cause: error });

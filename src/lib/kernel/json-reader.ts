@@ -9,7 +9,7 @@ export function parseObject(text: string): JsonObject {
   return value;
 }
 
-/** Empty for any other text, such as the error page of a proxy. */
+/** Returns an empty object if the text is not a JSON object, such as a proxy's error page. */
 export function parseObjectOrEmpty(text: string): JsonObject {
   try {
     return parseObject(text);

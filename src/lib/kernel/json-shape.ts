@@ -32,7 +32,7 @@ export function listOf<S extends Shape>(shape: S): Field<readonly JsonOf<S>[]> {
   return (object, name) => objectsIn(object, name).map((item) => checked(item, shape));
 }
 
-/** Accepts any string, because a newer release may add a value. Its users need a default case. */
+/** Accepts any string, because a newer release may add a value. Callers need a default case. */
 export function oneOf<Value extends string>(): Field<Value> {
   return stringIn as Field<Value>;
 }

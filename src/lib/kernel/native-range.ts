@@ -1,10 +1,10 @@
-// Where the native keys end. The shards of keyspaces sort after every key and bound that a client
-// can send, so they take no key away from it (ADR 0060). To the native API, the shard that ends at
-// `NATIVE_END` is the last one.
+// Defines where the native keys end. The shards of keyspaces sort after every key and bound that a
+// client can send, so clients keep the whole key range (ADR 0060). To the native API, the shard
+// that ends at `NATIVE_END` is the last one.
 
 import { compareBytes, concatBytes, EMPTY, equalBytes, type KeyRange } from './bytes.ts';
 
-/** Longer than any native key or bound, so the length identifies a reserved key. It is stored. */
+/** This stored bound is longer than any native key or bound, so length identifies reserved keys. */
 export const NATIVE_END: Uint8Array = new Uint8Array(4099).fill(0xff);
 
 /** This key sorts after those of all keyspaces, so the shard without an end always holds it. */
@@ -23,7 +23,7 @@ export function nativeRange({ start, end }: KeyRange): KeyRange {
   return { start, end: nativeEnd(end) };
 }
 
-/** The only key that a shard above the native keys needs. */
+/** The start that a shard above the native keys has if it is narrow: the one key that it needs. */
 export function narrowStart({ end }: KeyRange): Uint8Array {
   return end.length === 0 ? KEY_OF_LAST_SHARD : end.subarray(0, -1);
 }
@@ -34,8 +34,8 @@ export function isNarrow(shard: KeyRange): boolean {
 }
 
 /**
- * True if no shard holds the key. `next` is the first shard that Prophet knows at or after it. A
- * gap before a shard that is not narrow may hide one that has not reported yet.
+ * True if no shard holds the key. `next` is the first shard that Prophet knows at or after the key.
+ * If `next` is not narrow, the gap before it may hide a shard that has not reported yet.
  */
 export function isFreeBefore(key: Uint8Array, next: KeyRange | undefined): boolean {
   if (next === undefined || !isReserved(key)) return false;

@@ -25,7 +25,6 @@ export interface Metrics {
   count(name: string, by?: number, labels?: Labels): void;
   /** Adds a sample to a histogram, in the unit that the name states (seconds or bytes). */
   observe(name: string, value: number, labels?: Labels): void;
-  /** Sets a gauge. */
   gauge(name: string, value: number, labels?: Labels): void;
   /** Looks a series up once, for code that runs on every request. */
   series(name: string, labels?: Labels): Series;

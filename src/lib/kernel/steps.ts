@@ -1,5 +1,5 @@
-// Long computations that share the thread. One is a generator that yields the cost of each step,
-// and its caller runs it a slice at a time.
+// Splits long computations so that they share the thread. A computation is a generator that yields
+// the cost of each step, and its caller runs it one slice at a time.
 
 import type { Clock } from './clock.ts';
 
@@ -15,7 +15,7 @@ export const ITEM_COST = 32;
 
 export interface SliceLimits {
   readonly costMax: number;
-  /** Covers what a cost cannot predict, such as a slow disk. */
+  /** A time limit, for delays that the cost cannot predict, such as a slow disk. */
   readonly msMax: number;
 }
 
@@ -34,7 +34,7 @@ export class Slice {
     return this.#cost >= this.#limits.costMax || this.spentMs >= this.#limits.msMax;
   }
 
-  /** Runs at least one step, and more until the last one or the end of the slice. */
+  /** Runs at least one step, and continues until the computation or the slice ends. */
   run<Result>(steps: Steps<Result>): IteratorResult<number, Result> {
     const [earlierMs, startedAt] = [this.spentMs, this.#clock.now()];
     for (;;) {

@@ -144,7 +144,7 @@ export class WriteSession {
     };
   }
 
-  /** A shard has evicted this session. Later writes use a session with an id above `floor`. */
+  /** Handles a shard's eviction of a session. Later writes use an id above `floor`. */
   expire(clientId: Uint8Array, floor: Uint8Array): void {
     const isCurrent = compareBytes(clientId, this.#current.clientId) === 0;
     const isTooOld = compareBytes(this.#current.clientId, floor) <= 0;
@@ -177,7 +177,7 @@ export function checkSessionTime({ clientId }: SessionStamp, wallMs: number): vo
   throw new MatrixError('INVALID_ARGUMENT', text, { retry: 'later' });
 }
 
-/** The greatest id with the same time. It serves as a floor without revealing the session. */
+/** Returns the greatest id with the same time, as a floor that does not reveal the session. */
 export function withoutRandomPart(clientId: Uint8Array): Uint8Array {
   return Uint8Array.from(clientId).fill(0xff, TIME_BYTES);
 }

@@ -70,7 +70,7 @@ const NONE: readonly never[] = [];
 export class Retry<Target, Result> implements Attempts<Result> {
   readonly #context: RetryContext;
   readonly #policy: RetryPolicy<Target, Result>;
-  /** Attempts without a result. Frozen when the request is over. */
+  /** The attempts that have no result yet. The list stops changing when the request is over. */
   #open: readonly OpenAttempt<Target>[] = NONE;
   /** The open attempt that the loop waits for; the others are overdue. */
   #awaited: OpenAttempt<Target> | undefined;
@@ -247,7 +247,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
     throw this.mayHaveApplied ? error.withUnknownOutcome() : error;
   }
 
-  /** Increases with each call, up to the maximum. */
+  /** Returns a jittered backoff that grows with each call, up to the maximum. */
   nextBackoffMs(maxMs = this.#context.limits.backoffMsMax): number {
     const { random, limits } = this.#context;
     const backoff = { firstMs: limits.backoffMs, maxMs, round: this.#backoffs };

@@ -53,7 +53,7 @@ export class LogOutput {
     return this.#droppedLines === 0 ? undefined : this.#lastError;
   }
 
-  /** Gives the notice about dropped lines the format of the other lines. */
+  /** Sets the formatter of the notice about dropped lines, so that it matches the other lines. */
   formatNoticeWith(format: (dropped: DroppedLines) => string): void {
     this.#formatNotice = format;
   }

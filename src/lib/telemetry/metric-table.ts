@@ -8,7 +8,7 @@ export interface MetricDefinition {
    * `quantile`, and the OpenTelemetry Collector drops a summary that has no count.
    */
   readonly type: 'counter' | 'gauge' | 'histogram' | 'untyped';
-  /** For the reader of a dashboard. */
+  /** The description that Prometheus and dashboards show. */
   readonly help: string;
   /**
    * For each label, all of its values, or else a phrase that says what the value is. If all values

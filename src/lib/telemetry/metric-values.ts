@@ -145,7 +145,7 @@ class Family {
   }
 }
 
-/** Empty if a label does not list its values. */
+/** Every combination of label values, or none if a label does not list its values. */
 function combinationsOf({ labels = {} }: MetricDefinition): readonly Labels[] {
   let combinations: readonly Labels[] = [{}];
   for (const [label, values] of Object.entries(labels)) {

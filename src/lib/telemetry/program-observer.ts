@@ -79,7 +79,7 @@ export function observeProgram(options: ObserverOptions): ProgramObserver {
   };
 }
 
-/** Renders them in the Prometheus text format. */
+/** Renders the metrics in the Prometheus text format. */
 export function renderSamples(metrics: readonly object[]): Promise<string> {
   // This is prom-client's only public way to fill a registry with samples that exist already.
   const all = metrics.map((metric) => ({ ...metric, aggregator: 'first' }));

@@ -10,8 +10,8 @@ import { isatty } from 'node:tty';
 export const STOP_SIGNALS = supported(['SIGTERM', 'SIGINT', 'SIGXCPU']);
 
 /**
- * They mean nothing to us, but would end the process. SIGUSR1 would open Node's inspector, through
- * which any local user can run code in the process.
+ * MatrixKV does not use these signals, but by default they end the process. SIGUSR1 would instead
+ * open Node's inspector, through which any local user can run code in the process.
  */
 const STRAY_SIGNALS = supported([
   'SIGUSR1',
@@ -25,7 +25,7 @@ const STRAY_SIGNALS = supported([
   ...(isProfiled() ? [] : (['SIGPROF'] as const)),
 ]);
 
-/** A process that waits for a child passes these on. bin/mkv.js has a copy of the list. */
+/** A process that waits for a child forwards these signals to it. bin/mkv.js copies the list. */
 export const FORWARDED_SIGNALS = [
   ...STOP_SIGNALS,
   ...STRAY_SIGNALS,
@@ -37,12 +37,12 @@ export function ignoreStraySignals(): void {
   if (survivesHangup()) process.on('SIGHUP', () => {});
 }
 
-/** A process that logs to a file needs no terminal, and may get SIGHUP from a log rotation. */
+/** Whether to ignore SIGHUP. Logging to a file needs no terminal, and log rotation may send it. */
 export function survivesHangup(): boolean {
   return isUnderNohup() || (!isatty(1) && fstatSync(2).isFile());
 }
 
-/** Node resets an ignored SIGHUP when it starts, so only other traces of `nohup` remain. */
+/** Detects `nohup` by its side effects, because Node resets an ignored SIGHUP when it starts. */
 export function isUnderNohup(): boolean {
   if (isatty(1) || isatty(2)) return false;
   // Bash and zsh set this variable to the program that they start.

@@ -19,7 +19,7 @@ const UNKNOWN_AUTHORITY: readonly string[] = [
 const AUTHORITY_OUT_OF_DATE =
   'The authority of the certificate has expired or is not valid yet: check the clock, or replace the authority';
 
-/** Anyone can present a certificate, and its issuer's name can have 100 KB. */
+/** Bounds the issuer in messages, because anyone can present a certificate with a 100 KB name. */
 const ISSUER_LENGTH_MAX = 256;
 
 /** Why the other end's certificate is not trusted, or undefined if it is. */
@@ -45,7 +45,7 @@ export function verificationProblem(socket: TLSSocket, wallMs: number): string |
   return `Certificate cannot be verified (${code}): it must be issued for both server and client authentication by an authority in ca.crt`;
 }
 
-/** For a node, whose TLS server does not check the dates of an intermediate in ca.crt. */
+/** Adds a check that Node's TLS server skips: the dates of an intermediate authority in ca.crt. */
 export function peerProblem(
   socket: TLSSocket,
   { anchors, wallMs }: { readonly anchors: readonly X509Certificate[]; readonly wallMs: number },

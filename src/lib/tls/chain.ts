@@ -8,7 +8,7 @@ import { alternativeNames } from './identity.ts';
 import type { KeyPair } from './issue.ts';
 import { certificatesIn, isSignedBy } from './pem.ts';
 
-/** The check is quadratic, and a tenant can fill its own Secret with certificates. */
+/** Bounds the input, because the check is quadratic and a tenant controls its own Secret. */
 const CERTIFICATES_LENGTH_MAX = 64 * 1_024;
 
 /** A trust anchor: a root or an intermediate. Times are milliseconds since 1970. */
@@ -34,7 +34,7 @@ export function authoritiesIn(pem: string): readonly Authority[] {
     .map(toAuthority);
 }
 
-/** Undefined unless `issueCertificate` can sign with the pair. */
+/** Returns the pair's authority, or undefined if `issueCertificate` cannot sign with the pair. */
 export function signingAuthorityOf({ cert, key }: KeyPair): Authority | undefined {
   const [root] = certificatesIn(cert);
   if (root === undefined || !isRoot(root) || !hasKey(root, key)) return undefined;
@@ -42,7 +42,7 @@ export function signingAuthorityOf({ cert, key }: KeyPair): Authority | undefine
   return curve === 'prime256v1' ? toAuthority(root) : undefined;
 }
 
-/** Returns the chain, or the end of a sentence about the files that says why they have none. */
+/** Returns the chain, or else the reason as a sentence without a subject ("has no ..."). */
 export function chainIn({ cert, key, ca }: TlsFiles): Chain | string {
   if (cert.length + ca.length > CERTIFICATES_LENGTH_MAX) {
     return 'has more than 64 KiB of certificates';
@@ -62,7 +62,7 @@ export function chainIn({ cert, key, ca }: TlsFiles): Chain | string {
   };
 }
 
-/** The start of the chain, followed by the highest anchor that it leads to. Empty without one. */
+/** The chain up to the highest anchor that it reaches, then that anchor. Empty if there is none. */
 function pathToAnchor(
   chain: readonly X509Certificate[],
   { anchors }: { readonly anchors: readonly X509Certificate[] },

@@ -53,7 +53,7 @@ export class CredentialStore {
     return this.#reloader.problem;
   }
 
-  /** Never rejects. */
+  /** Reads the files again now. Never rejects: a failure shows in `problem`. */
   reload(): Promise<void> {
     return this.#reloader.reload();
   }

@@ -29,13 +29,13 @@ import { trustOptions } from './trust-anchors.ts';
 
 export interface Credentials {
   readonly files: TlsFiles;
-  /** For a TLS server, which accepts no ready-made context. */
+  /** The options behind `context`, for a TLS server, which does not accept a SecureContext. */
   readonly options: SecureContextOptions;
   readonly context: SecureContext;
   /** The validity of the node's certificate, in milliseconds since 1970. */
   readonly notBefore: number;
   readonly notAfter: number;
-  /** When the first of its signers expires: an intermediate, or its authority in ca.crt. */
+  /** The earliest expiry among the certificate's intermediates and its authority in ca.crt. */
   readonly authorityNotAfter: number;
   /** The SHA-256 fingerprint of the node's certificate. */
   readonly fingerprint: string;
@@ -90,7 +90,7 @@ export async function checkCredentials(
   };
 }
 
-/** ca.crt may hold an authority and its renewal with the same key. The later one counts. */
+/** The signers' earliest expiry. If ca.crt has an authority and its renewal, the later counts. */
 function signersNotAfter(
   chain: readonly X509Certificate[],
   { anchors }: Pick<Credentials, 'anchors'>,

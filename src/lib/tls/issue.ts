@@ -22,7 +22,7 @@ export interface CertificateRequest extends Validity {
   readonly hosts: readonly string[];
   /** The P-256 key to certify, in PEM. Default: a new one. */
   readonly key?: string | undefined;
-  /** No server can present the certificate. Default: it serves both ends of a connection. */
+  /** Omits the serverAuth usage. By default both servers and clients can use the certificate. */
   readonly isClientOnly?: boolean;
 }
 

@@ -23,7 +23,7 @@ const KEYS_MAX = 64;
 const NOT_A_KEY_SET =
   'it is not a JSON Web Key Set: save the output of `kubectl get --raw /openid/v1/jwks`';
 
-/** An empty text has no keys. Rejects if the set is unusable. */
+/** Parses a key set, and rejects if it is unusable. An empty text has no keys. */
 export async function signingKeysIn(text: string): Promise<readonly SigningKey[]> {
   return await Promise.all(keysIn(text).map(toSigningKey));
 }

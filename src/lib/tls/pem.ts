@@ -53,7 +53,7 @@ export function privateKeyIn(pem: string): KeyObject | undefined {
   }
 }
 
-/** Why OpenSSL rejects a certificate of the text, as the end of a message. '' if it does not. */
+/** OpenSSL's reason for rejecting a certificate in `pem`, as a message suffix, or '' if none. */
 export function certificateError(pem: string): string {
   return errorOf(() => parseCertificates(pem));
 }
@@ -68,7 +68,7 @@ function parseCertificates(pem: string): readonly X509Certificate[] {
 }
 
 function parsePrivateKey(pem: string): KeyObject {
-  // With a passphrase, OpenSSL does not prompt for one.
+  // The empty passphrase keeps OpenSSL from prompting for one.
   return createPrivateKey({ key: pem, passphrase: '' });
 }
 

@@ -7,7 +7,7 @@ import { MatrixError } from '../kernel/errors.ts';
 export interface ReloaderOptions {
   readonly clock: Clock;
   readonly load: () => Promise<void>;
-  /** Called when a load fails for another reason than the previous one. */
+  /** Called when a load fails, unless the previous load failed for the same reason. */
   readonly onProblem: (reason: string) => void;
 }
 

@@ -32,7 +32,7 @@ export interface CheckRunResult {
   readonly rounds: number;
 }
 
-/** About 50 MB, and one or two seconds of checking. */
+/** A round of this size takes about 50 MB, and one or two seconds of checking. */
 const OPERATIONS_MAX_PER_ROUND = 100_000;
 /** More writes with unknown outcome on one key make the search slow. */
 const UNKNOWN_MAX_PER_KEY = 50;

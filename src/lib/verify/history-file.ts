@@ -33,7 +33,7 @@ import type { Action, Ending, Operation, Precondition, Result } from './history.
 const FORMAT = 'matrixkv-history';
 const VERSION = 1;
 const NANOSECONDS = 1_000_000;
-/** The most that one process can hold and check, at about 500 bytes each. */
+/** The most operations that one process can hold and check, at about 500 bytes each. */
 const OPERATIONS_MAX = 3_000_000;
 
 const FIELDS = ['process', 'key', 'operation', 'arguments', 'result', 'start', 'end', 'outcome'];

@@ -222,9 +222,7 @@ class OrderSearch {
   }
 }
 
-/**
- * The state after the candidate. A write whose version was observed by a read gets that version.
- */
+/** The state after the candidate. A write whose version a read observed gets that version. */
 function place(state: KeyState, candidate: Candidate): KeyState | undefined {
   const next = step(state, candidate.operation);
   if (next === undefined || candidate.type === 'completed') return next;

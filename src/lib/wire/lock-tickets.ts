@@ -7,7 +7,7 @@ import type { ScanItem } from '../api/kv/kv-types.ts';
 import { concatBytes, utf8 } from '../kernel/bytes.ts';
 
 export interface Position {
-  /** The result of a draw. */
+  /** The number that the waiter drew, which gives its place in the queue. */
   readonly number: number;
   /** Orders the waiters of one client that share a number. */
   readonly tie: number;
@@ -33,12 +33,12 @@ export function ticketKey(prefix: Uint8Array, { number, tie }: Position): Uint8A
   return concatBytes(prefix, utf8(`${digits(number, NUMBER_DIGITS)}.${digits(tie, TIE_DIGITS)}`));
 }
 
-/** For a key with the prefix. An import stores tickets without leases, so they would never go. */
+/** Whether a key with `prefix` is a ticket. Imported ones never expire, so they do not count. */
 export function isTicket(prefix: Uint8Array, item: Pick<ScanItem, 'key' | 'isLeased'>): boolean {
   return item.isLeased === true && item.key.length === prefix.length + POSITION_BYTES;
 }
 
-/** Replaces the end of a name that leaves no space for a position with a hash of the name. */
+/** If a name leaves no room for the ticket's position, replaces its end with the name's hash. */
 function shortened(name: Uint8Array): Uint8Array {
   if (name.length <= NAME_BYTES_MAX) return name;
   const hash = createHash('sha256').update(name).digest('hex').slice(0, HASH_DIGITS);

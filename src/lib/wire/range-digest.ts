@@ -10,7 +10,7 @@ export const DIGEST_BYTES = 32;
 export class RangeDigest {
   readonly #hash = createHash('sha256');
 
-  /** Takes the items in ascending order. */
+  /** The items must be in ascending key order, across all calls. */
   add(items: readonly ScanItem[]): this {
     const writer = new ByteWriter();
     for (const { key, version } of items) writer.u32(key.length).raw(key).u64(version);

@@ -19,7 +19,7 @@ export type ListedEvent = JsonOf<typeof EVENT>;
 export const EVENTS = { events: listOf(EVENT), unreachable: stringsIn };
 export type Events = JsonOf<typeof EVENTS>;
 
-/** What a keyspace uses of all nodes together. The rates cover the last 5 to 10 seconds. */
+/** A keyspace's resource usage, summed over all nodes. Rates cover the last 5 to 10 seconds. */
 export const KEYSPACE_USAGE = {
   name: stringIn,
   requestsPerSecond: fractionIn,
@@ -27,12 +27,12 @@ export const KEYSPACE_USAGE = {
   threadShare: fractionIn,
   memoryBytes: numberIn,
   watches: numberIn,
-  /** The limits that it has reached, if any. Its leader reports them. */
+  /** The limits that the keyspace has reached, if any, as its leader reports them. */
   full: optional(stringsIn),
 };
 export type KeyspaceUsage = JsonOf<typeof KEYSPACE_USAGE>;
 
-/** Nodes do not report a keyspace that uses nothing. */
+/** Defaults to zero usage, because nodes do not report a keyspace that uses nothing. */
 export function usageOf(name: string, reported: readonly KeyspaceUsage[]): KeyspaceUsage {
   return reported.find((usage) => usage.name === name) ?? unused(name);
 }
@@ -45,7 +45,7 @@ export function unused(name: string): KeyspaceUsage {
 export interface Stats {
   readonly latencyBucketsSeconds: readonly number[];
   readonly nodes: readonly NodeTotals[];
-  /** The sums over `nodes`, by name. Older releases omit it. */
+  /** Each keyspace's usage, summed over the nodes. Older releases omit this field. */
   readonly keyspaces?: readonly KeyspaceUsage[];
   readonly unreachable: readonly string[];
 }
@@ -59,7 +59,7 @@ export interface RequestTotals {
   readonly requests: number;
   /** The requests that failed through no fault of the client. */
   readonly errors: number;
-  /** The count of each bucket, then of slower requests. It omits those rejected on arrival. */
+  /** Counts per latency bucket, then the overflow. Requests rejected on arrival are omitted. */
   readonly latency: readonly number[];
 }
 

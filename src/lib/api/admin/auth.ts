@@ -9,7 +9,7 @@ const NODE = {
   /** `unknown` for a release that does not support authentication. */
   tlsMode: oneOf<'off' | 'prefer' | 'require' | 'unknown'>(),
   isUnprotected: booleanIn,
-  /** The revision of the node's copy. Absent without `--auth`, and before the first load. */
+  /** The revision of the node's policy. Absent without `--auth`, and before the first load. */
   revision: optional(numberIn),
   /** The warning of the node's `tls` health check. */
   tlsWarning: optional(stringIn),
@@ -22,7 +22,7 @@ export type AuthStatus = JsonOf<typeof STATUS>;
 
 const PERMISSION = {
   type: oneOf<'read' | 'write' | 'keyspace' | 'monitor' | 'admin'>(),
-  /** Of a keyspace. */
+  /** The name of the keyspace, if `type` is `keyspace`. */
   name: optional(stringIn),
   prefix: optional(stringIn),
   encoding: optional(oneOf<'base64'>()),
@@ -48,7 +48,7 @@ const TOKEN_TERMS = { id: stringIn, expiresAt: stringIn };
 export const TOKEN = { ...TOKEN_TERMS, user: stringIn, description: stringIn, createdAt: stringIn };
 export type ListedToken = JsonOf<typeof TOKEN>;
 
-/** A revision that includes a change, and the nodes that may still use an older one. */
+/** The policy revision that includes a change, and the nodes that may still use an older one. */
 export const CHANGE = { revision: numberIn, pendingNodes: stringsIn };
 export type ChangeResult = JsonOf<typeof CHANGE>;
 

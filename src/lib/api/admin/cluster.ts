@@ -5,7 +5,7 @@ import { booleanIn, numberIn, numbersIn, stringIn, stringsIn } from '../../kerne
 import type { Complete, JsonOf } from '../../kernel/json-shape.ts';
 import { listOf, objectOf, oneOf, optional } from '../../kernel/json-shape.ts';
 
-/** An older release omits `id` and `state`. It lists only the founders, which all vote. */
+/** A Prophet member. Older releases omit `id` and `state`, and list only the founders (voters). */
 const MEMBER = {
   name: stringIn,
   address: stringIn,
@@ -77,7 +77,7 @@ export const STORE = {
   /** The last registered incarnation. It increases with every start of the node. */
   incarnation: optional(numberIn),
 };
-/** From a node of any release. */
+/** A store as a node of any release lists it, so newer fields are optional. */
 export type ListedStore = JsonOf<typeof STORE>;
 export type Store = Complete<ListedStore> & { readonly labels: Readonly<Record<string, string>> };
 
@@ -143,12 +143,12 @@ export const KEYSPACE = {
   source: stringIn,
   quotaBytes: numberIn,
   retentionMs: numberIn,
-  /** Earlier releases omit these two, and have the defaults. */
+  /** Older releases omit these two limits, and enforce the defaults. */
   maxRequestBytes: optional(numberIn),
   maxTxnOps: optional(numberIn),
   /** Earlier releases omit it. */
   readOnly: optional(booleanIn),
-  /** Set once it has had users, roles or client authorities. The last are fingerprints. */
+  /** Set once the keyspace has had users, roles or client authorities (given as fingerprints). */
   auth: optional(
     objectOf({
       enabled: booleanIn,
@@ -163,12 +163,12 @@ export const KEYSPACE = {
   oversizedPutBytes: optional(numberIn),
   revision: numberIn,
   compactedRevision: numberIn,
-  /** What counts against the quota, and the part of it that no compaction frees. */
+  /** `sizeBytes` counts against the quota. `liveBytes` is the part that no compaction frees. */
   sizeBytes: numberIn,
   liveBytes: numberIn,
-  /** The limits at which it rejects new data. Earlier releases omit this and the next two. */
+  /** The limits that now block new data. Older releases omit this field and the next two. */
   full: optional(stringsIn),
-  /** What counts against the limit on its index, which follows from the quota. */
+  /** The size of the keyspace's index. Its limit is derived from the quota. */
   indexBytes: optional(numberIn),
   indexLimitBytes: optional(numberIn),
   keys: numberIn,

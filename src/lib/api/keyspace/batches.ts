@@ -27,7 +27,7 @@ export function* batchesOf<Item>(
   if (batch.length > 0) yield batch;
 }
 
-/** The leases come first, because a load skips a key whose lease it lacks. */
+/** Yields the leases first, because a load skips a key whose lease has not been loaded. */
 export function* loadBatchesOf(
   { leases, keys }: KeyspaceContent,
   limits: BatchLimits,

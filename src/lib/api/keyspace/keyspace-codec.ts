@@ -1,5 +1,5 @@
-// The bodies of the requests and responses under /v1/keyspaces. Lists follow their length, so that
-// a truncated body is never mistaken for a shorter one.
+// The bodies of the requests and responses under /v1/keyspaces. Each list starts with its length,
+// so that a truncated body is never mistaken for a shorter one.
 
 import { ByteReader, ByteWriter, readList, readWhole, writeList } from '../../kernel/byte-codec.ts';
 import { view } from '../../kernel/bytes.ts';
@@ -19,7 +19,7 @@ import { HIGHEST_REQUEST_LIMITS } from './request-limits.ts';
 
 const COUNT_BYTES = 4;
 const LEASE_BYTES = 16;
-/** Two lengths and four numbers. */
+/** An encoded key has two 4-byte lengths and four 8-byte numbers besides its key and value. */
 const KEY_OVERHEAD_BYTES = 40;
 const PAGE_HEADER_BYTES = 9;
 
@@ -104,7 +104,7 @@ function writeKeys(writer: ByteWriter, keys: readonly KeyspaceKey[]): ByteWriter
   return writer;
 }
 
-/** A client may choose any signed 64-bit id. */
+/** Writes all 64 bits, because a client may choose any signed 64-bit lease id. */
 export function writeLeaseId(writer: ByteWriter, id: bigint): ByteWriter {
   return writer.u32(Number(BigInt.asUintN(32, id >> 32n))).u32(Number(BigInt.asUintN(32, id)));
 }

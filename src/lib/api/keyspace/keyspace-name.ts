@@ -30,7 +30,7 @@ export function isKeyspaceShard({ end }: Pick<KeyRange, 'end'>): boolean {
   return end.length > NATIVE_END.length;
 }
 
-/** Undefined for a shard of native keys. */
+/** The name of the shard's keyspace, or undefined for a shard of native keys. */
 export function keyspaceOf(shard: Pick<KeyRange, 'end'>): string | undefined {
   return isKeyspaceShard(shard) ? toMapKey(shard.end.subarray(NATIVE_END.length, -1)) : undefined;
 }

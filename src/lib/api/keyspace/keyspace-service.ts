@@ -13,11 +13,11 @@ export interface KeyspaceSettings extends Partial<RequestLimits> {
 
 export interface KeyspaceChanges extends Partial<KeyspaceSettings> {
   /**
-   * Rejects writes, grants, revocations and compactions, and stops expiries. Renewals go on. When
-   * it ends, all leases start their TTLs again. It is no setting: backups and copies omit it.
+   * Rejects writes, lease grants, revocations and compactions, and stops expiry, but allows
+   * renewals. Turning it off restarts all lease TTLs. Backups and copies omit this flag.
    */
   readonly readOnly?: boolean;
-  /** Like etcd's `AuthEnable` and `AuthDisable`. It adds a missing `root`, without a password. */
+  /** Like etcd's `AuthEnable` and `AuthDisable`. Enabling adds a missing, passwordless `root`. */
   readonly authEnabled?: boolean;
   /**
    * The authorities, in PEM, whose client certificates this keyspace accepts with `--auth`. Empty
@@ -41,7 +41,7 @@ export interface UnavailableKeyspace {
   readonly reason: string;
 }
 
-/** Each keyspace is in one of the lists. Both are in the order of the names. */
+/** Each keyspace is in one of the two lists. Both lists are sorted by name. */
 export interface KeyspaceSurvey {
   readonly keyspaces: readonly KeyspaceStatus[];
   readonly unavailable: readonly UnavailableKeyspace[];
@@ -55,18 +55,18 @@ export interface ReadLimit extends WaitLimit {
 export interface KeyspaceImport {
   /** Identifies the content, such as a backup, so that only the same import can resume. */
   readonly source: string;
-  /** The revision of the content. The keyspace starts above it, so its clients list again. */
+  /** The content's revision. The keyspace starts above it, so that its clients must relist. */
   readonly revision: number;
 }
 
 export interface KeyspaceCreation extends Partial<KeyspaceSettings> {
   readonly name: string;
-  /** The keyspace stays closed until `open`. */
+  /** Creates the keyspace for an import. It stays closed to clients until `open`. */
   readonly from?: KeyspaceImport;
   /**
-   * Needs `from`, and has no effect unless the keyspace is open. The keyspace then goes on serving,
-   * while `load` fills a replacement beside it, until `open` switches to that or `discard` gives it
-   * up. `KeyspaceStatus.replacement` shows it meanwhile.
+   * Replaces the content of an open keyspace, has no effect on any other, and needs `from`. The
+   * keyspace keeps serving while `load` fills a replacement, until `open` switches to it or
+   * `discard` drops it. `KeyspaceStatus.replacement` shows the progress.
    *
    * - An unfinished replacement is resumed if it has this source, and is otherwise discarded.
    * - A finished one is not recognized: the same source begins again, with no keys. So call `open`
@@ -116,9 +116,9 @@ export interface KeyspaceCursor {
 export interface KeyspaceAmendment extends KeyspaceContent {
   readonly name: string;
   readonly source: string;
-  /** Counts from 1. A repeated number has no effect, and a gap fails with PRECONDITION_FAILED. */
+  /** Starts at 1. A repeated number has no effect, and a gap fails with PRECONDITION_FAILED. */
   readonly sequence: number;
-  /** No key is newer. The keyspace starts above it. */
+  /** No key has a higher revision. The keyspace starts above this revision. */
   readonly revision: number;
 }
 
@@ -127,7 +127,7 @@ export const KEYSPACE_LOAD_BYTES_MAX = 3 * 1024 * 1024;
 export const KEYSPACE_LOAD_ITEMS_MAX = 2000;
 
 export interface KeyspaceService {
-  /** In the order of their names. It needs a quorum of each. */
+  /** Lists the keyspaces by name. Fails unless every keyspace has a quorum. */
   list(limit: WaitLimit): Promise<readonly KeyspaceStatus[]>;
   /** Like `list`, but it names the keyspaces that do not respond instead of failing. */
   survey(limit: WaitLimit): Promise<KeyspaceSurvey>;
@@ -157,9 +157,9 @@ export interface KeyspaceService {
     request: { readonly name: string; readonly after?: KeyspaceCursor | undefined },
     limit: ReadLimit,
   ): Promise<KeyspacePage>;
-  /** The current leases. Call it after the first page, so that it lacks only ended ones. */
+  /** Lists the leases. Call it after the first `read`, so that only ended leases are missing. */
   leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]>;
-  /** An encoded `KeyspaceAuth`, with the password hashes. Empty without users and roles. */
+  /** Returns an encoded `KeyspaceAuth` with password hashes, or no bytes without users or roles. */
   users(name: string, limit: ReadLimit): Promise<Uint8Array>;
   /**
    * Idempotent. A key whose lease was not loaded before or with it is skipped, because that lease
@@ -170,9 +170,9 @@ export interface KeyspaceService {
     request: KeyspaceContent & { readonly name: string; readonly source: string },
     limit: WaitLimit,
   ): Promise<void>;
-  /** Like `load`, but it replaces and deletes keys and leases. Not for a replacement. */
+  /** Like `load`, but also overwrites and deletes keys and leases. Replacements cannot use it. */
   amend(request: KeyspaceAmendment, limit: WaitLimit): Promise<void>;
-  /** The keys after `lastKey`, as a keyspace that is loading from this source has them now. */
+  /** Reads the current keys after `lastKey` from a keyspace that is loading from this source. */
   readLoaded(
     request: { readonly name: string; readonly source: string; readonly lastKey: Uint8Array },
     limit: WaitLimit,
@@ -193,8 +193,8 @@ export interface KeyspaceService {
    * fit. The keyspace then has the new source, and a revision above those of both contents. All
    * earlier revisions are compacted, which ends every watch and paged read.
    *
-   * `users` is a result of that call. They apply from the same moment on, unless the keyspace has
-   * users or roles already.
+   * `users` is the output of the `users` method. These users take effect when the keyspace opens or
+   * switches, unless it already has users or roles.
    */
   open(
     request: { readonly name: string; readonly source: string; readonly users?: Uint8Array },

@@ -17,7 +17,7 @@ export const BATCH_WRITES_MAX = 16_384;
 /** The limit below cluster version 13, where a replica may be unable to decode a larger commit. */
 export const SMALL_BATCH_WRITES_MAX = 1024;
 const KEY_BYTES_SHOWN = 64;
-/** A session spans a weight of 4,096, and a shard stores 256 KiB of its results. */
+/** A shard stores 256 KiB of a session's results, and a session spans a total weight of 4,096. */
 const RESULT_BYTES_PER_WEIGHT = 64;
 /** The result of an entry has flags, and in a rejected batch also a version. */
 const RESULT_BYTES = { applied: 1, rejected: 9 };
@@ -27,11 +27,11 @@ interface EntryKind<Entry> {
   /** The permissions that the caller needs on the key. */
   readonly access: readonly ('read' | 'write')[];
   readonly writesValue: boolean;
-  /** What its result adds to the weight of the batch in a session, where a write weighs 1. */
+  /** The weight that the entry's result adds to its batch's base of 1 (`sessionWeightOf`). */
   readonly resultWeight: number;
   /** The size without the key. */
   bytes(entry: Entry): number;
-  /** Names the cluster version that it needs. Undefined if every version applies it. */
+  /** The version-gated feature that the entry needs, or undefined if every version applies it. */
   feature(entry: Entry): EntryFeature | undefined;
 }
 
@@ -55,7 +55,7 @@ const KINDS: { readonly [Entry in BatchEntry as Entry['type']]: EntryKind<Entry>
   check: { ...WRITE, access: ['read'], writesValue: false, bytes: () => 0, feature: () => 'check' },
   touch: { ...WRITE, bytes: ({ padding = 0 }) => padding, feature: () => 'update' },
   increment: {
-    // Its result is the value.
+    // An increment needs `read` too, because its result reveals the value.
     access: ['write', 'read'],
     writesValue: true,
     resultWeight: 1 / 4,
@@ -103,9 +103,7 @@ export function repeatedKey(writes: readonly Pick<BatchEntry, 'key'>[]): Uint8Ar
   })?.key;
 }
 
-/**
- * Formats a key for an error message. Long keys are truncated because gRPC sends it in a header.
- */
+/** Formats a key for an error message. Truncates it, because gRPC sends messages in a header. */
 export function describeKey(key: Uint8Array): string {
   return key.length <= KEY_BYTES_SHOWN
     ? describeBytes(key)
@@ -142,7 +140,7 @@ export function isUpdate(write: BatchEntry): boolean {
   return write.type === 'increment' || write.type === 'touch';
 }
 
-/** A batch entry, or whatever stands for one. */
+/** The fields of a batch entry that identify its key and its lease. */
 interface MaybeLeased {
   readonly key: Uint8Array;
   readonly lease?: LeaseId;

@@ -9,7 +9,7 @@ import { reusedStamp } from './reused-stamps.ts';
 export const COUNTER_RULE = 'a decimal integer from -2^63 to 2^63 - 1';
 export const COUNTER_BYTES_MAX = 20;
 
-/** Each number has one form, so an increment never rewrites a value such as `007`. */
+/** Only the canonical form is a counter, so an increment never rewrites a value such as `007`. */
 const DECIMAL = /^(0|-?[1-9]\d{0,18})$/;
 
 export function isInCounterRange(value: bigint): boolean {
@@ -21,7 +21,7 @@ export function parseCounter(text: string): bigint | undefined {
   return value !== undefined && isInCounterRange(value) ? value : undefined;
 }
 
-/** Throws INVALID_ARGUMENT if only an increment has kept the batch from being applied. */
+/** Throws INVALID_ARGUMENT if all preconditions held but an increment made the batch fail. */
 export function checkIncrements(writes: readonly BatchEntry[], result: BatchResult): BatchResult {
   const { applied, results } = result;
   if (applied) return result;

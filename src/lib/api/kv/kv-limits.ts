@@ -13,10 +13,10 @@ export const TTL_MS_MAX = 3650 * DAY_MS;
 /** A shorter lease would not survive the election of a leader. */
 export const LEASE_TTL_MS_MIN = 1000;
 export const LEASE_TTL_MS_MAX = DAY_MS;
-/** A lease lists its keys in one record, which each renewal writes. */
+/** Bounds a lease's keys, because one record lists them all and each renewal rewrites it. */
 export const LEASE_KEYS_MAX = 1024;
 export const LEASE_KEY_BYTES_MAX = 128 * 1024;
 
-/** The token of a watch has a position for each shard. */
+/** Bounds the shards of a watch, because its token holds a position for each one. */
 export const WATCH_SHARDS_MAX = 4096;
 export const WATCH_TOKEN_LENGTH_MAX = 512 * 1024;

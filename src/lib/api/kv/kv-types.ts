@@ -16,7 +16,7 @@ interface KeyFields {
 /** When a key is deleted automatically. At most one field is set. A later put replaces it. */
 export interface Lifetime {
   readonly ttlMs?: number;
-  /** The key is deleted when this lease ends. All puts of a batch that name one name the same. */
+  /** The key is deleted when this lease ends. The puts of one batch may name only one lease. */
   readonly lease?: LeaseId;
   /** The key keeps its TTL or lease. */
   readonly keepTtl?: true;
@@ -46,12 +46,12 @@ export interface KeyIncrement {
   readonly type: 'increment';
   readonly key: Uint8Array;
   readonly by: bigint;
-  /** For a key that the increment creates. */
+  /** The TTL of the key if the increment creates it. */
   readonly ttlMs?: number;
   readonly precondition?: never;
 }
 
-/** Writes the value of an existing key again, with this TTL or none. It is a batch of its own. */
+/** Rewrites an existing key's value with a new TTL or none. A touch is alone in its batch. */
 export interface KeyTouch extends KeyFields {
   readonly type: 'touch';
   readonly ttlMs?: number;
@@ -143,7 +143,7 @@ export interface ScanItem extends RemainingLifetime {
   /** Empty in a keys-only scan. */
   readonly value: Uint8Array;
   readonly version: number;
-  /** The version under which its lease lists the key, if a later write has kept the lease. */
+  /** The version at which the key was put under its lease, if a later write kept the lease. */
   readonly boundVersion?: number;
 }
 

@@ -8,7 +8,7 @@ import { KEY_BYTES_MAX } from './kv-limits.ts';
 export interface LeaseId {
   /** Selects the lease's shard and the permission that it needs, like a key. It is not a key. */
   readonly name: Uint8Array;
-  /** The shard's version at the grant, which no later lease of this name can have. */
+  /** The shard's version at the grant, which distinguishes leases with the same name. */
   readonly version: number;
 }
 
@@ -39,7 +39,7 @@ export function withSecret(name: Uint8Array, random: Random): Uint8Array {
   return concatBytes(name, Uint8Array.of(0), secret).subarray(0, KEY_BYTES_MAX);
 }
 
-/** Undoes `withSecret`. A name that only looks as if it had a secret is shortened too. */
+/** Undoes `withSecret`. It also shortens a name that merely looks as if it ended in a secret. */
 export function withoutSecret(name: Uint8Array): Uint8Array {
   const end = name.length - SECRET_BYTES - 1;
   // A name of the greatest length may end with a part of a secret.

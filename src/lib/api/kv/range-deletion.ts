@@ -15,9 +15,8 @@ export interface DeletionCalls {
 const PAGE_KEYS = 1000;
 
 export class RangeDeletion {
-  /** The number of deleted keys. */
   count = 0;
-  /** Undefined once the deletion is complete. */
+  /** The range that remains to be deleted, or undefined once the deletion is complete. */
   rest: KeyRange | undefined;
   readonly #calls: DeletionCalls;
   #needsBatches = false;

@@ -4,7 +4,7 @@ import type { KeyRange } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { BatchEntry, GetResult, ScanRequest, ScanResult } from './kv-types.ts';
 
-/** For the keys of a read, and separately for the items of its ranges. */
+/** Limits the keys of one read and, separately, the items that its ranges return. */
 export const READ_KEYS_MAX = 16_384;
 export const READ_RANGES_MAX = 64;
 export const READ_BYTES_MAX = 4 * 2 ** 20;
@@ -23,7 +23,7 @@ export interface ReadRequest {
 export interface ReadResult {
   readonly values: readonly GetResult[];
   readonly pages: readonly ScanResult[];
-  /** Set if the holds were kept. */
+  /** Set if the read kept its holds. The transaction passes it to its later reads and batches. */
   readonly startedAt?: number | undefined;
 }
 
@@ -40,7 +40,7 @@ export interface Commit {
   readonly startedAt?: number | undefined;
 }
 
-/** The part of the range in which the page has every key. */
+/** The part of the scanned range for which the page lists every key. */
 export function coveredRange(
   { start, end, reverse }: ScanRequest,
   { next }: Pick<ScanResult, 'next'>,

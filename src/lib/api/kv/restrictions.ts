@@ -4,7 +4,7 @@
 
 import { invalid } from '../../kernel/errors.ts';
 
-/** Named after the option of the client library, where it has one. */
+/** A kind of restriction, named after the client library's option if there is one. */
 export type Restriction = keyof typeof RESTRICTIONS;
 
 export interface WriteCall {
@@ -12,14 +12,14 @@ export interface WriteCall {
   readonly name: string;
   /** The fields that the call applies. */
   readonly applies: readonly string[];
-  /** What a field may mean for this call, and the advice if one does. */
+  /** The restrictions that the call does not support, each with the advice for its error. */
   readonly rejects: Readonly<Partial<Record<Restriction, string>>>;
 }
 
 interface Meaning {
   /** The names in our other APIs and in other stores: in lower case, without `-` and `_`. */
   readonly aliases: RegExp;
-  /** Whether this value of the field asks for anything. Default: all but null and false do. */
+  /** Whether this value requests the restriction. By default, all but null and false do. */
   readonly isSet?: (value: unknown) => boolean;
 }
 
@@ -37,7 +37,7 @@ const RESTRICTIONS = {
         '|checks?|fencingtoken)$',
     ),
   },
-  // An application's own version, such as '1.2.0', is no condition.
+  // An application's own version, such as '1.2.0', is not a condition.
   version: {
     aliases: /^(revision|modrevision|etag)$/,
     isSet: (value) => typeof value !== 'object' && /^"?\d+"?$/.test(String(value)),
@@ -49,7 +49,7 @@ const RESTRICTIONS = {
   ttlMs: {
     aliases:
       /^(ttl(s|secs?|seconds|millis)?|timetolive|expir(e|es|y|ation)(in|after|ttl)?(ms|seconds)?|ex|px)$/,
-    // A date is rather a field of the application's own record.
+    // A date is more likely a field of the application's own record than a TTL.
     isSet: (value) => typeof value === 'number' || /^\d+ ?[a-z]*$/.test(textOf(value)),
   },
   keepTtl: { aliases: /^((keep|preserve)(ttl|lease|expiry)|ignorelease)$/ },
@@ -84,7 +84,7 @@ const RESTRICTIONS = {
 
 /** Throws INVALID_ARGUMENT for a field that would restrict the write, and that the call ignores. */
 export function rejectIgnoredRestrictions(fields: object, call: WriteCall): void {
-  // An index signature only allows the lookup by a name that the loop has found.
+  // The cast only permits looking up the names that the loop finds.
   const values = fields as Readonly<Record<string, unknown>>;
   for (const name in values) {
     if (call.applies.includes(name) || values[name] === undefined) continue;
@@ -93,7 +93,7 @@ export function rejectIgnoredRestrictions(fields: object, call: WriteCall): void
     for (const restriction of Object.keys(call.rejects) as Restriction[]) {
       if (!expresses(restriction, { typed, value: values[name] })) continue;
       const option = restriction === 'version' ? 'onlyIf' : restriction;
-      // An object that has the right field may also have the source of its value.
+      // If the supported option is set too, this field is probably just the source of its value.
       const isApplied = call.applies.includes(option) && values[option] !== undefined;
       if (isApplied) continue;
       const text = `${call.name} does not support ${JSON.stringify(name)}: ${call.rejects[restriction]}`;
@@ -130,7 +130,7 @@ function expresses(
   { typed, value }: { readonly typed: string; readonly value: unknown },
 ): boolean {
   const { aliases, isSet = isGiven }: Meaning = RESTRICTIONS[restriction];
-  // Too many words, such as `env`, are one letter away from a short name.
+  // Short names must match exactly, because many words, such as `env`, are one letter away.
   const isNamed =
     restriction.length <= 3 ? typed === restriction : isTypoOf(restriction, { typed });
   return (isNamed || aliases.test(typed)) && isSet(value);

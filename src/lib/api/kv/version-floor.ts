@@ -1,6 +1,6 @@
-// Where the versions of a restored or recovered cluster start. The writes that were lost had
-// versions too, and no one knows how high. No shard applies 2^22 writes per second, so a floor that
-// grows that fast with the time is above all of them, and stays a safe integer until 2094.
+// Computes the floor at which the versions of a restored or recovered cluster start. The floor must
+// exceed the unknown versions of the lost writes. No shard applies 2^22 writes per second, so a
+// floor that grows at that rate exceeds them all, and stays a safe integer until 2094.
 
 /** 2026-01-01T00:00:00Z. */
 const EPOCH_MS = 1_767_225_600_000;
@@ -15,7 +15,7 @@ export function versionFloorAt(now: number): number {
   return Math.max(0, Math.floor(((now - EPOCH_MS) / 1000) * VERSIONS_PER_SECOND));
 }
 
-/** The same for the revisions of a keyspace. Lua's JSON encoder keeps only 14 digits of them. */
+/** The floor for keyspace revisions. It is lower because Lua's JSON encoder keeps 14 digits. */
 export function revisionFloorAt(now: number): number {
   return revisionFloorOf(versionFloorAt(now));
 }
@@ -24,7 +24,7 @@ export function revisionFloorOf(versionFloor: number): number {
   return Math.floor(versionFloor / 2 ** 5);
 }
 
-/** A revision can be ahead of the floor after a wrong clock, or a copy from another etcd. */
+/** Skips all lost revisions. A wrong clock or an etcd import can put `revision` above `floor`. */
 export function aboveLostRevisions(revisions: {
   readonly revision: number;
   readonly floor: number;

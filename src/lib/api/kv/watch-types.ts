@@ -17,7 +17,7 @@ export interface WatchEvent {
   /** Empty for a delete. */
   readonly value: Uint8Array;
   readonly version: number;
-  /** The put reports a key that existed, and not a change. */
+  /** The event is part of the initial listing: it reports an existing key, not a change. */
   readonly isInitial?: true;
   /** The key was deleted because its TTL or lease expired. */
   readonly isExpired?: true;
@@ -26,7 +26,7 @@ export interface WatchEvent {
 export interface WatchResult {
   /** In order for each key. Empty if the wait has ended without a change. */
   readonly events: readonly WatchEvent[];
-  /** Stands for all events up to the last one here. It is URL-safe text. */
+  /** URL-safe text from which the next poll continues after the last of these events. */
   readonly token: string;
   /** True while `initial` has not reported all keys yet. */
   readonly isListing: boolean;

@@ -3,7 +3,7 @@
 import type { ReadBudget, WaitLimit } from '../../kernel/budget.ts';
 import type { ClusterSnapshotPage } from './snapshot-service.ts';
 
-/** May call `read` again, once there is memory for a page that did not fit. */
+/** Reads a page and counts it. If it does not fit, calls `read` again once memory is free. */
 export function readWithinBudget(
   read: () => Promise<ClusterSnapshotPage>,
   { budget, ...limit }: WaitLimit & { readonly budget?: ReadBudget | undefined },

@@ -34,9 +34,9 @@ export const LOAD_BYTES_MAX = 1024 * 1024;
 export interface BeginRestore {
   /** Identifies the backup's content, so that only the same backup can resume the restore. */
   readonly backupId: string;
-  /** All versions of the restored cluster are higher. A shard keeps the value that it got first. */
+  /** All restored versions exceed this floor. A shard keeps the first floor that it receives. */
   readonly versionFloor: number;
-  /** The backup has keys with a TTL. A cluster that cannot store them stays unchanged. */
+  /** Whether the backup has keys with a TTL. A cluster that cannot store them stays unchanged. */
   readonly hasTtls?: boolean;
 }
 

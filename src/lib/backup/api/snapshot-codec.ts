@@ -23,7 +23,7 @@ import type {
 /** The most shard ids in one request to renew a snapshot. */
 export const DONE_SHARDS_MAX = 50_000;
 
-/** Declares that the client can decode entries with a TTL. Older nodes ignore a header. */
+/** Declares that the client can decode entries with a TTL. Older nodes ignore unknown headers. */
 export const ACCEPT_TTLS_HEADER = 'x-accept-ttls';
 /** Declares that the client backs up the keyspaces too, which a snapshot does not hold. */
 export const ACCEPT_KEYSPACES_HEADER = 'x-accept-keyspaces';
@@ -60,7 +60,7 @@ export function checkClientReads(page: ClusterSnapshotPage, headers: JsonObject)
   throw new MatrixError('UNSUPPORTED', text);
 }
 
-/** The entries follow their length, so that a truncated body is never mistaken for a page. */
+/** Prefixes the entries with their length, so that a truncated body is never taken for a page. */
 export function encodePage({ entries, hasMore }: ClusterSnapshotPage): Uint8Array {
   return new ByteWriter(PAGE_HEADER_BYTES + entries.length).bool(hasMore).bytes(entries).finish();
 }

@@ -24,7 +24,7 @@ export const SNAPSHOT_LEASE_MS = 60_000;
 export const PAUSE_MS_MAX = 30_000;
 
 export interface ClusterSnapshotRequest {
-  /** Pauses no writes. Each shard is then consistent in itself, but from its own moment. */
+  /** Skips the write pause. Each shard is then consistent, but shows its own point in time. */
   readonly isPerShard: boolean;
   /** The longest time for which a shard pauses its writes. */
   readonly pauseMaxMs: number;
@@ -45,7 +45,7 @@ export interface ClusterSnapshot {
   readonly pauseMs: number;
   /** In key order. They cover all keys, without gaps or overlaps. */
   readonly shards: readonly ClusterSnapshotShard[];
-  /** Read just before the pause. */
+  /** The access policy, read just before the shards paused their writes. */
   readonly policy: Policy;
 }
 

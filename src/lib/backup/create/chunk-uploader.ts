@@ -28,7 +28,7 @@ export class ChunkUploader {
     this.#stored = stored;
   }
 
-  /** Takes the chunks of an earlier backup. */
+  /** Trusts the chunks of an earlier backup, if they are still stored with the same size. */
   trust(chunks: readonly Chunk[]): void {
     for (const { id, storedBytes } of chunks) {
       if (this.#stored.get(id) === storedBytes) this.#trusted.add(id);
@@ -76,7 +76,7 @@ export class ChunkUploader {
     // A concurrent backup may have stored the same content with another nonce.
     const other = await readChunk(context, chunk).catch(asResult);
     if (!(other instanceof BackupError)) return other.storedBytes;
-    // The next backup would trust the object if an earlier one names it with this size.
+    // Deletes the bad object, which the next backup would trust if an earlier one lists this size.
     await store.delete(object, signal);
     throw failure;
   }

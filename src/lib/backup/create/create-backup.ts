@@ -31,9 +31,9 @@ const PAUSE_MAX_MS = 5_000;
 const SNAPSHOTS_MAX = 4;
 
 export interface CreateOptions extends BackupOptions, ClusterSnapshotContext {
-  /** Without it, the backup has no keyspaces. */
+  /** If this is absent, the backup includes no keyspaces. */
   readonly keyspaces?: KeyspaceService;
-  /** Without it, the backup fails if the native keys are unavailable. */
+  /** If this is absent, unavailable native keys fail the backup instead of being left out. */
   readonly changes?: ChangeService;
   readonly isPerShard?: boolean;
   readonly pauseMaxMs?: number;

@@ -2,13 +2,13 @@
 
 import { type Clock, sleep } from '../../kernel/clock.ts';
 
-/** Unused time counts for this long, so that the duration of a read does not lower the rate. */
+/** Credits up to this much idle time, so that the duration of a read does not lower the rate. */
 const CREDIT_MS = 250;
 
 export class RateLimiter {
   readonly #clock: Clock;
   readonly #bytesPerSecond: number;
-  /** When the bytes so far are within the limit. */
+  /** The time from which the bytes read so far are within the rate limit. */
   #paidAt: number;
 
   constructor(clock: Clock, bytesPerSecond = Number.POSITIVE_INFINITY) {

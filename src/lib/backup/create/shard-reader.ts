@@ -65,7 +65,7 @@ export class ShardReader {
     }
   }
 
-  /** Moves the store to the end or drops it. Throws an error that no other store would avoid. */
+  /** Moves a failed store to the end or drops it. Rethrows errors that any store would give. */
   #demote(storeId: StoreId, error: unknown): MatrixError {
     throwIfCancelled(this.#context.signal);
     if (!(error instanceof MatrixError)) throw error;

@@ -16,7 +16,7 @@ import { CALL_TIMEOUT_MS, callOptions, callWithRetries } from '../tasks/retried-
 const RENEW_MS = SNAPSHOT_LEASE_MS / 6;
 const RELEASE_TIMEOUT_MS = 5_000;
 
-/** Tells unavailable native keys from an unavailable storage. */
+/** The cluster cannot provide a snapshot of the native keys, as opposed to a storage failure. */
 export class NoSnapshotError extends MatrixError {}
 
 export interface ClusterSnapshotContext extends BackupContext {

@@ -7,13 +7,13 @@ import { formatDuration } from '../../kernel/quantity.ts';
 import type { BackupSummary } from '../format/manifest.ts';
 import { manifestObject } from '../format/object-names.ts';
 
-/** Amazon S3 allows its clients the same. */
+/** Amazon S3 allows its clients the same clock skew. */
 const CLOCK_SKEW_MS_MAX = 15 * 60_000;
 
 export interface KnownTimes {
   readonly location: string;
   readonly storageNow: number;
-  /** Of the snapshot's cluster. */
+  /** The newest backup of the snapshot's cluster. */
   readonly newest: BackupSummary | undefined;
 }
 

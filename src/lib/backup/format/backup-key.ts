@@ -13,7 +13,7 @@ const TAG_BYTES = 16;
 
 /** The subkeys live in closures, so that printing a key reveals nothing. */
 export interface BackupKey {
-  /** Public. It tells a wrong key from a corrupt object. */
+  /** A public identifier, which distinguishes a wrong key from a corrupt object. */
   readonly id: string;
   /** Makes it harder to tell from chunk sizes whether a guessed set of keys is in the backup. */
   readonly boundarySeed: number;

@@ -24,7 +24,7 @@ export interface ChunkContent {
 
 export interface ChunkerOptions {
   readonly range: KeyRange;
-  /** The average. A chunk has at most four times as much, unless it has only one entry. */
+  /** The average chunk size. A chunk is at most four times as large, unless it has one entry. */
   readonly chunkBytes: number;
   readonly seed: number;
 }
@@ -32,7 +32,7 @@ export interface ChunkerOptions {
 export class Chunker {
   readonly #options: ChunkerOptions;
   #nextKey: Uint8Array;
-  /** The views of the pages that the open chunk consists of. */
+  /** The content of the open chunk, as views of the pages. */
   #parts: Uint8Array[] = [];
   #sizeBytes = 0;
   #keys = 0;

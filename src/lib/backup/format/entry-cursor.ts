@@ -18,7 +18,6 @@ export class EntryCursor {
     this.#bytes = view(bytes);
   }
 
-  /** The offset of the current entry. */
   get start(): number {
     return this.#start;
   }

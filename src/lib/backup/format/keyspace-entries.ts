@@ -30,7 +30,7 @@ export function decodeKeyspaceKeys(content: Uint8Array): KeyspaceKey[] {
   });
 }
 
-/** The leases may be in any order. */
+/** Sorts the leases by their encoded id, so the caller may pass them in any order. */
 export function encodeKeyspaceLeases(leases: readonly KeyspaceLease[]): Uint8Array {
   const entries = leases.map(({ id, ttlSeconds }) => ({
     key: writeLeaseId(new ByteWriter(NUMBER_BYTES), id).finish(),

@@ -30,7 +30,7 @@ import { isChunkId } from './object-names.ts';
 export const ALL_KEYS: KeyRange = { start: EMPTY, end: EMPTY };
 
 export interface ManifestBody {
-  /** In key order. They cover all keys, without gaps or overlaps. See Scope for no shards. */
+  /** In key order, without gaps or overlaps. Empty if the backup has only keyspaces (`Scope`). */
   readonly shards: readonly BackupShard[];
   /** In the order of their names. */
   readonly keyspaces: readonly BackupKeyspace[];
@@ -44,7 +44,7 @@ export interface BackupShard extends KeyRange {
   readonly chunks: readonly Chunk[];
 }
 
-/** keyspace-entries.ts describes the entries of its chunks. */
+/** One keyspace of a backup. keyspace-entries.ts describes the entries of its chunks. */
 export interface BackupKeyspace extends KeyspaceSettings {
   readonly name: string;
   /** The revision at which all its keys were read. */
@@ -155,7 +155,7 @@ function readChunks(list: readonly JsonObject[], range: KeyRange): Chunk[] {
 function readChunk(json: JsonObject): Omit<Chunk, 'end'> {
   const id = stringIn(json, 'id');
   if (!isChunkId(id)) {
-    // The text goes to a terminal.
+    // Sanitizes the id, because the message goes to a terminal.
     throw new Error(`"${id.slice(0, 80).replaceAll(/[^ -~]/g, '?')}" is not a chunk id`);
   }
   const keys = numberIn(json, 'keys');

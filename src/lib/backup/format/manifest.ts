@@ -29,7 +29,7 @@ import { checkScope, readScope, type Scope, timeIn } from './manifest-scope.ts';
 import { manifestObject } from './object-names.ts';
 
 const FIRST_FORMAT = 1;
-/** Only a backup that needs it has a later format, so that older releases can read the others. */
+/** Each backup gets the lowest format that it needs, so that older releases can read it. */
 const TTL_FORMAT = 2;
 const KEYSPACE_FORMAT = 3;
 const REQUEST_LIMITS_FORMAT = 4;
@@ -59,10 +59,10 @@ export interface Origin extends Scope {
 
 interface Totals {
   readonly shards: number;
-  /** Absent if there are none. */
+  /** The number of keyspaces. Absent if there are none. */
   readonly keyspaces?: number;
   readonly chunks: number;
-  /** Those of the keyspaces count too. */
+  /** The number of keys, including those of the keyspaces. */
   readonly keys: number;
   /** The size of the encoded entries: keys, values and a few bytes for each. */
   readonly sizeBytes: number;
@@ -103,7 +103,7 @@ export function summarizeKeyspace(keyspace: BackupKeyspace): KeyspaceSummary {
   return { name, revision, keys: entriesOf(chunks), leases: entriesOf(leaseChunks), sizeBytes };
 }
 
-/** Whether only a release with keyspaces can read the backup, and restore it. */
+/** Whether reading and restoring the backup needs a release that supports keyspaces. */
 export function usesKeyspaces({ keyspaces, policy }: ManifestBody): boolean {
   return keyspaces.length > 0 || hasKeyspacePermission(policy.roles);
 }
@@ -272,7 +272,7 @@ function totalsOf(body: ManifestBody): Totals {
   };
 }
 
-/** The parser's own message would quote the text. */
+/** Replaces the JSON parser's error message, which would quote the text. */
 function jsonIn(text: string): JsonObject {
   try {
     return parseObject(text);

@@ -13,13 +13,13 @@ export const CHANGES = 'changes/';
 export const LOCKS = 'locks/';
 
 export interface LockName {
-  /** The last two name one backup. The lock of a complete restore outlasts its command. */
+  /** `read` and `restore` locks name one backup. A `restore` lock outlasts a failed command. */
   readonly kind: 'create' | 'prune' | 'read' | 'restore';
   /** The backup that a reader's lock protects. */
   readonly backup?: string;
 }
 
-/** One keyspace, from its creation to its deletion. */
+/** Identifies one lifetime of a keyspace, from its creation to its deletion. */
 export interface History {
   readonly name: string;
   readonly historyId: string;
@@ -29,10 +29,10 @@ export interface SegmentName extends History {
   readonly from: ChangePosition;
   /** Exclusive. */
   readonly to: ChangePosition;
-  /** The times of its first and last mark. */
+  /** The first and the last time at which the segment records the keyspace's revision. */
   readonly firstAt: number;
   readonly lastAt: number;
-  /** Separates the segments of two followers. */
+  /** A random id, so that two processes that back up the same changes write different objects. */
   readonly id: string;
 }
 

@@ -21,7 +21,7 @@ const REFRESH_MS = 30_000;
 export interface LockSurvey {
   /** The time on the storage's clock. */
   readonly now: number;
-  /** An unexpired lock of a backup for a prune, and of a prune for a backup. */
+  /** The name of an unexpired opposing lock: a prune's for a backup, or a backup's for a prune. */
   readonly conflict: string | undefined;
   /** The unexpired locks of readers. */
   readonly readers: readonly ReaderLock[];
@@ -49,7 +49,7 @@ export class LocationLock {
   readonly #context: BackupContext;
   readonly #name: LockName;
   readonly #object: string;
-  /** When the last write began that continued the lock without a gap. */
+  /** The start of the last write that renewed the lock before it could expire. */
   #writtenAt: Moment | undefined;
   #timer: Timer | undefined;
   #refreshing: Promise<void> | undefined;
@@ -85,7 +85,7 @@ export class LocationLock {
     });
   }
 
-  /** May be repeated. The lock stays in place even if there is a conflict. */
+  /** Writes the lock and lists the others. Repeatable. The lock stays even after a conflict. */
   async acquire(): Promise<LockSurvey> {
     const { store } = this.#context;
     await this.place();
@@ -148,7 +148,7 @@ export class LocationLock {
     }
   }
 
-  /** The content is only for people who wonder about the file. */
+  /** Writes the lock object. No program reads its content, which only explains it to people. */
   #write(signal: AbortSignal | undefined): Promise<void> {
     const { store, clock } = this.#context;
     const content = { operation: this.#name.kind, refreshedAt: formatTime(clock.wallNow()) };

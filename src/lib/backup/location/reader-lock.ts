@@ -56,7 +56,7 @@ async function openLocked(
     options.name ?? (await options.defaultName?.()) ?? (await listBackupNames(options)).at(-1);
   let name = await choose();
   for (;;) {
-    // A mistyped location must not be created by the lock.
+    // Locks only a listed backup, because writing a lock would create a mistyped location.
     const listed = (await listBackupNames(options)).find((one) => one === name);
     const lock = listed === undefined ? undefined : await placeLock(options, listed);
     try {
@@ -70,7 +70,7 @@ async function openLocked(
   }
 }
 
-/** Undefined if the location cannot be written, which a reader does not need. */
+/** Returns undefined if the lock cannot be written, because a reader needs no write access. */
 async function placeLock(
   options: ReaderLockOptions,
   backup: string,
@@ -101,7 +101,7 @@ async function placeLock(
   };
 }
 
-/** Otherwise the backup would be reported as corrupt. */
+/** Reports a backup that was deleted during the read, so that it is not reported as corrupt. */
 async function checkNotDeleted(options: ReaderLockOptions, name: string): Promise<void> {
   if ((await listBackupNames(options)).includes(name)) return;
   const advice =

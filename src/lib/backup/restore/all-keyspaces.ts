@@ -19,7 +19,7 @@ import {
   sourceOf,
 } from './keyspace-import.ts';
 
-/** Each holds one chunk in memory. */
+/** The number of keyspaces that load concurrently. Each holds one chunk in memory. */
 const TASKS_MAX = 4;
 
 interface Job extends BackupContext {
@@ -45,7 +45,7 @@ export async function checkKeyspaces(
     const own = imports.find(({ name }) => name === existing.name);
     const conflict = own && conflictOf(own, existing);
     if (conflict !== undefined) throw new MatrixError('PRECONDITION_FAILED', conflict);
-    // The state of a restore covers only the native keys, so it calls such a cluster empty.
+    // `RestoreStatus` covers only the native keys, so it misses a keyspace that has keys.
     if (isResumed || existing.keys === 0 || existing.phase === 'deleting') continue;
     if (imports.some((one) => sourceOf(one) === existing.source)) continue;
     const text = `The cluster has already been written to: keyspace ${existing.name} has keys. Restore into a new cluster, or copy data into this one with --prefix or --keyspace`;
@@ -53,7 +53,7 @@ export async function checkKeyspaces(
   }
 }
 
-/** One at a time, because each splits the same shard. */
+/** Creates the keyspaces one at a time, because each creation may split the same shard. */
 export async function createKeyspaces(job: Job): Promise<void> {
   for (const one of importsOf(job)) await createKeyspace(contextOf(job), one);
 }

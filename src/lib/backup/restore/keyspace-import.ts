@@ -85,7 +85,7 @@ export function createKeyspace(context: ImportContext, job: Import): Promise<Key
   const isPlausible = now >= backup.takenAt && Number.isSafeInteger(versionFloorAt(now));
   const floor = revisionFloorAt(isPlausible ? now : backup.takenAt);
   const atBackup = revisionFloorAt(backup.takenAt);
-  // A revision that was ahead of the clock keeps its lead, or two restores would choose the same.
+  // A revision that was ahead of the floor stays ahead, or else two restores would pick the same.
   const elapsed = restored > atBackup ? floor - atBackup : 0;
   const revision = aboveLostRevisions({ revision: restored + elapsed, floor });
   const from = { source: sourceOf(job), revision };

@@ -14,7 +14,7 @@ import { readChunk } from '../location/chunks.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 
-/** Each holds one chunk in memory, and has one call in flight. */
+/** The number of concurrent loads. Each holds one chunk in memory and has one call in flight. */
 const TASKS_MAX = 8;
 
 export interface Load extends BackupContext {
@@ -46,7 +46,7 @@ export async function loadChunks(
   return loadedChunks;
 }
 
-/** The shards of the manifest cover all keys, so this also finds keys that should not be there. */
+/** Checks each shard's key count. The shards cover all keys, so this finds stray keys too. */
 export function compareCounts(load: Load): Promise<void> {
   const tasks = { items: load.manifest.shards, tasksMax: TASKS_MAX, signal: load.signal };
   return forEachConcurrently(tasks, async (shard, signal) => {

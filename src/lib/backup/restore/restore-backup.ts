@@ -33,7 +33,7 @@ export interface RestoreOptions extends BackupContext {
   readonly skipUsers?: boolean;
   /** Succeeds if this backup's restore is already complete. */
   readonly skipIfRestored?: boolean;
-  /** Names the cluster in the lock that keeps its backup until the restore is complete. */
+  /** Identifies the cluster in the lock that protects the backup until the restore is complete. */
   readonly target?: string;
   /** Stops before the first change, with the outcome that the restore would have. */
   readonly dryRun?: boolean;
@@ -156,7 +156,7 @@ async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Pro
     timeoutMs: ALL_SHARDS_TIMEOUT_MS,
     call: (call) => restore.begin({ backupId, versionFloor, hasTtls: hasTtls(manifest) }, call),
   });
-  // This takes their names before the long part begins.
+  // Creates the keyspaces first, to reserve their names before the long load begins.
   await createKeyspaces(job);
   await splitShards(job);
   const advance = startProgress(job, manifest.summary.sizeBytes);
@@ -170,7 +170,7 @@ async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Pro
       call: (call) => restore.loadPolicy(backupId, policy, call),
     });
   }
-  // Last, because the leases start to expire, but before `finish`, after which nothing resumes.
+  // Opening starts the lease TTLs, so it comes last. After `finish`, a restore could not resume.
   await openKeyspaces(job);
   return { loadedChunks, skippedChunks: manifest.summary.chunks - loadedChunks };
 }

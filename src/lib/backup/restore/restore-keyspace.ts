@@ -43,7 +43,7 @@ export interface KeyspaceRestoreOptions
   readonly keyspace: string;
   /** The keyspace's name in the cluster. Defaults to `keyspace`. */
   readonly as?: string | undefined;
-  /** By default that of the backup. */
+  /** The time or revision to restore. Defaults to that of the backup. */
   readonly moment?: WantedMoment | undefined;
   /** An open keyspace of that name serves its old content until the restore is complete. */
   readonly replace?: boolean;
@@ -56,15 +56,15 @@ export interface KeyspaceRestoreOptions
 export interface KeyspaceRestoreResult extends Pick<RestoreResult, 'backup' | 'outcome'> {
   readonly keyspace: KeyspaceSummary;
   readonly restoredAs: string;
-  /** An open keyspace had that name. */
+  /** Whether the restore replaces an open keyspace of that name. */
   readonly isReplacement: boolean;
-  /** If a time was asked for: when the keyspace was seen at the restored revision. */
+  /** For a restore to a time: when the keyspace was seen at the restored revision. */
   readonly at: number | undefined;
 }
 
 interface Plan {
   readonly job: Import;
-  /** Undefined if the backup needs no changes. */
+  /** The moment to replay changes up to. Undefined if the backup already has that revision. */
   readonly moment: Moment | undefined;
   readonly existing: KeyspaceStatus | undefined;
 }
@@ -102,7 +102,7 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
   });
 }
 
-/** What a run with this id has restored, if one has finished and may not be repeated. */
+/** With `skipIfRestored`, the backup and revision that a finished run with this id restored. */
 export function finishedChoice(
   { restoreId, skipIfRestored }: Pick<KeyspaceRestoreOptions, 'restoreId' | 'skipIfRestored'>,
   status: KeyspaceStatus | undefined,
@@ -111,7 +111,7 @@ export function finishedChoice(
   return counts ? choiceIn(status.source, restoreId) : undefined;
 }
 
-/** The newest backup changes between two runs, not least because a restore causes a new one. */
+/** Keeps an earlier run's choice, because newer backups appear, as a restore itself causes one. */
 function earlierChoice(
   options: KeyspaceRestoreOptions,
   existing: KeyspaceStatus | undefined,
@@ -176,7 +176,7 @@ async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<Keyspa
   return content;
 }
 
-/** The status is from after the replacement began, so it shows every switch before that. */
+/** Fails if a run with the same id finished first. `status` must be read after `createKeyspace`. */
 async function checkNotOvertaken(
   options: KeyspaceRestoreOptions,
   { job, status }: { readonly job: Import; readonly status: KeyspaceStatus },

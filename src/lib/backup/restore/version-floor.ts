@@ -1,5 +1,5 @@
-// Chooses where the versions of a restored cluster start. They must be above those of the writes
-// after the backup too, so the backup's own versions only reveal a wrong clock.
+// Chooses where the versions of a restored cluster start. They must also exceed those of the writes
+// after the backup, so they come from the clock. The backup's versions only check the clock.
 
 import { versionFloorAt } from '../../api/kv/version-floor.ts';
 import { formatTime } from '../../kernel/clock.ts';

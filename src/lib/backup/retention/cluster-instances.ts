@@ -23,7 +23,7 @@ export function instanceOf({ clusterId, instanceId }: Identity): string {
   return `${instanceId} ${clusterId}`;
 }
 
-/** Takes backups oldest first. */
+/** `backups` must be sorted oldest first. */
 export function newestOfEachInstance(backups: readonly BackupSummary[]): BackupSummary[] {
   return [...new Map(backups.map((backup) => [instanceOf(backup), backup])).values()];
 }

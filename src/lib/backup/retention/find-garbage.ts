@@ -19,7 +19,7 @@ export interface GarbageRule {
   readonly graceMs: number;
 }
 
-/** No backup may be running. */
+/** The caller must ensure that no backup is running. */
 export async function findGarbage(
   context: BackupContext,
   rule: GarbageRule,

@@ -28,7 +28,7 @@ export interface Selection {
   /** Oldest first, like `deleted`. */
   readonly kept: readonly BackupSummary[];
   readonly deleted: readonly Pick<BackupSummary, 'name'>[];
-  /** These are kept too. */
+  /** The backups whose manifests cannot be read. A prune keeps them too. */
   readonly unreadable: readonly UnreadableBackup[];
   readonly chunksOfKept: ReadonlySet<string>;
   readonly chunksOfDeleted: ReadonlySet<string>;

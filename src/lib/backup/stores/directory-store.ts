@@ -53,7 +53,7 @@ export class DirectoryStore implements ObjectStore {
       await syncDirectory(dirname(path));
     } catch (error) {
       await rm(temporary, { force: true }).catch(() => {
-        // A prune deletes it later.
+        // A prune deletes the leftover temporary file later.
       });
       throw translate(error, `write ${path}`);
     }

@@ -11,7 +11,7 @@ export type S3Action = 'ListBucket' | 'GetObject' | 'PutObject' | 'DeleteObject'
 
 export interface S3Request {
   readonly settings: S3Settings;
-  /** As an IAM policy names it. */
+  /** The action, as an IAM policy names it. */
   readonly action: S3Action;
 }
 
@@ -27,7 +27,7 @@ export function translateS3Error(error: unknown, request: S3Request): MatrixErro
   return s3Error(code, { settings: request.settings, reason, cause: error });
 }
 
-/** The same for a failure to get credentials, such as from STS. */
+/** Like `translateS3Error`, for a failure to get credentials, such as from STS. */
 export function translateCredentialsError(error: unknown, settings: S3Settings): MatrixError {
   const failure = toFailure(error);
   const [code, reason] = explainSetup(failure) ?? explainCredentialSource(failure);
@@ -64,7 +64,7 @@ interface SdkFailure extends Error {
 type Explanation = readonly [code: ErrorCode, reason: string];
 
 const CONNECTION_CODE = /^(E[A-Z_]+|HPE_\w+|ERR_STREAM_PREMATURE_CLOSE)$/;
-/** Amazon S3 often names the missing permission or the policy, and advice could then mislead. */
+/** Matches a denial in which Amazon S3 names the cause, so that our own advice could mislead. */
 const NAMES_CAUSE = /not authorized|explicit deny|kms|policy|lock|retention/i;
 /** Enough for a message with several ARNs. */
 const PRINTABLE_LENGTH_MAX = 800;
@@ -226,7 +226,7 @@ function describe(failure: SdkFailure): string {
   return printable(`${name}: ${message}`);
 }
 
-/** The server chooses the text, and it ends up in a terminal. */
+/** Sanitizes and truncates text from the server, because it ends up in a terminal. */
 export function printable(text: string): string {
   return text
     .replaceAll(/[\p{Cc}\s]+/gu, ' ')

@@ -48,7 +48,7 @@ export interface S3Limits {
   readonly idleTimeoutMs: number;
   /** How long a request is retried after its first failure. It outlasts a server restart. */
   readonly retryMs: number;
-  /** The same for the first request, whose failure usually means a wrong endpoint. */
+  /** Replaces `retryMs` for the first request, whose failure usually means a wrong endpoint. */
   readonly openRetryMs: number;
   readonly pageObjectsMax: number;
 }
@@ -131,7 +131,7 @@ export class S3Store implements ObjectStore {
       for (const { Key, Size, LastModified, StorageClass } of page.Contents ?? []) {
         // Web consoles create an empty object that ends in a slash for each folder.
         if (Key === undefined || Key.endsWith('/')) continue;
-        // A backup reuses listed chunks without reading them, and could then not be restored.
+        // Rejects archived objects: a backup would reuse them unread, and could not be restored.
         if (StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE') {
           const reason = `${printable(Key)} is archived in ${StorageClass}. ${UNDO_ARCHIVING}`;
           throw s3Error('UNSUPPORTED', { settings: this.#options.settings, reason });
@@ -267,7 +267,7 @@ function createClient(settings: S3Settings, { idleTimeoutMs }: S3Limits): S3Clie
   return new S3Client({
     ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
     ...(region !== undefined && { region }),
-    // The SDK adds fields to the object.
+    // Passes a copy, because the SDK adds fields to the object.
     ...(credentials !== undefined && { credentials: { ...credentials } }),
     maxAttempts: 1,
     // Other storages reject the default checksum headers (aws-sdk-js-v3#6810). An upload has

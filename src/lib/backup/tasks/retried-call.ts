@@ -17,7 +17,7 @@ export interface RetriedCall<Result> {
   readonly action: string;
   readonly call: (options: CallOptions) => Promise<Result>;
   readonly timeoutMs?: number;
-  /** A failure after this long is the last one. */
+  /** The call is not retried once this much time has passed since the first attempt. */
   readonly patienceMs?: number;
 }
 

@@ -13,7 +13,7 @@ export const AUTH_VERSION = 3;
 /** Shards know the commands of a restore, and Prophet merges policies. */
 export const RESTORE_VERSION = 4;
 
-/** Shards hold locks, so a batch may span shards and contain checks. */
+/** Shards store transaction locks, so a batch may span shards and contain checks. */
 export const TRANSACTION_VERSION = 5;
 
 /** Shards have a clock, timers, leases and a history, for TTLs, leases and watches. */

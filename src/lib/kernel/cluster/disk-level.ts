@@ -39,7 +39,7 @@ export const DEFAULT_DISK_THRESHOLDS: DiskThresholds = {
  */
 export type SpaceUse = 'write' | 'replication' | 'catch-up' | 'reclaim';
 
-/** `reserved`: the space is free now, but admitted data that is not on disk yet may need it. */
+/** `reserved` means that the space is free, but admitted data that is not on disk may need it. */
 export type SpaceVerdict = 'free' | 'reserved' | 'used';
 
 /** Accounts for data from its admission until the measured disk usage includes it. */
@@ -87,7 +87,7 @@ export function describeUsed(space: DiskSpace): string {
   return `${Math.floor(usedPercent(space))} %`;
 }
 
-/** For metrics: 0 is roomy, 3 is exhausted. */
+/** The level as a number for metrics, from 0 (`roomy`) to 3 (`exhausted`). */
 export function rankOf(level: DiskLevel): number {
   return DISK_LEVELS.indexOf(level);
 }

@@ -24,7 +24,7 @@ export interface Start {
 /** The state of an unused data directory. */
 export const NEVER_STARTED: Start = { incarnation: 0, earlier: [] };
 
-/** Older releases used small numbers, which are lower than any number returned here. */
+/** Returns the next start. Its incarnation exceeds the small numbers that older releases used. */
 export function nextStart({ incarnation, earlier, isVoid }: Start, random: Random): Start {
   const count = Math.floor(incarnation / RANDOM_RANGE) + 1;
   const last = incarnation === 0 || isVoid === true ? [] : [incarnation];

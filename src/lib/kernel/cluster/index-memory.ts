@@ -2,15 +2,15 @@
 
 const MIB = 1024 * 1024;
 
-/** Any replica may use this part. The rest is reserved, in equal shares for each. */
+/** Any replica may use this fraction of the allowance. The rest is reserved in equal shares. */
 export const SHARED_PART = 2 / 3;
-/** Beyond this part, Prophet moves replicas away, shortly before writes would be rejected. */
+/** Above this fraction of the allowance, Prophet moves replicas away before writes are rejected. */
 export const CROWDED_PART = 0.6;
 
-/** What a small node needs without any index. Its caches and budgets grow with its memory. */
+/** The memory of a small node without indexes. A node with more memory has larger caches. */
 const NODE_BYTES = 256 * MIB;
 const ALLOWANCE_BYTES_MIN = 32 * MIB;
-/** Without a limit, other nodes or programs may share the machine. */
+/** The fraction of the machine that a process without a memory limit assumes it may use. */
 const MACHINE_PART = 1 / 4;
 const ASSUMED_BYTES_MIN = 1024 * MIB;
 
@@ -22,8 +22,8 @@ export interface ProcessMemory {
 }
 
 /**
- * Half of what is available, so that a node can still start after deletes have added their
- * tombstones, or with somewhat less memory. The heap counts because it holds a part of each index.
+ * Allows half of the available memory, so that a node can still start after deletes have added
+ * tombstones, or with somewhat less memory. The heap limit counts because indexes use the heap.
  */
 export function indexAllowance({ limitBytes, machineBytes, heapBytes }: ProcessMemory): number {
   const assumedBytes = Math.max(machineBytes * MACHINE_PART, ASSUMED_BYTES_MIN);

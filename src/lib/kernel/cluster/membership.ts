@@ -29,7 +29,7 @@ export interface Membership {
   readonly founders: readonly MemberAddress[];
 }
 
-/** Does not count members that are leaving. */
+/** The limit on Prophet's members, not counting those that are leaving. */
 export const MEMBERS_MAX = 7;
 
 /** The founders. Their replica ids are their positions when sorted by name. */

@@ -19,14 +19,9 @@ export const NODE_EXIT_CODES = {
    * data is intact.
    */
   foreign: 5,
-  /**
-   * A Prophet member restarted with an empty disk, and may have voted with the lost disk (ADR
-   * 0008).
-   */
+  /** A Prophet member restarted with an empty disk, and may have voted before (ADR 0008). */
   forgottenMember: 6,
-  /**
-   * The database is corrupt. Other nodes have replicas of its data, unless it held the last one.
-   */
+  /** The database is corrupt. Other nodes have its data, unless it held the last replica. */
   damaged: 7,
 } as const;
 

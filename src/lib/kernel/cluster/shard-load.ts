@@ -21,7 +21,7 @@ export const SPLIT_OBSTACLES = {
 } as const;
 export type SplitObstacle = keyof typeof SPLIT_OBSTACLES;
 
-/** Returns an obstacle of a newer release unchanged. */
+/** Explains an obstacle. An unknown one, from a newer release, is returned unchanged. */
 export function describeObstacle(obstacle: string): string {
   return Object.entries(SPLIT_OBSTACLES).find(([name]) => name === obstacle)?.[1] ?? obstacle;
 }
@@ -36,7 +36,7 @@ export const LOAD_REPORTS_MAX = 128;
 const LEADER_WRITE_COST = 4;
 const FOLLOWER_WRITE_COST = 2;
 
-/** In reads per second. */
+/** The CPU cost of the load for one replica, as an equivalent number of reads per second. */
 export function costOf({ reads, writes }: ShardLoad, role: 'leader' | 'follower'): number {
   return role === 'leader' ? reads + LEADER_WRITE_COST * writes : FOLLOWER_WRITE_COST * writes;
 }

@@ -21,16 +21,16 @@ export type SessionEvent = Span &
   );
 
 export interface CounterHistory {
-  /** By key. The last call of each reads the final value. */
+  /** The calls on each counter, by key. The last call on each counter reads its final value. */
   readonly counters: Readonly<Record<string, readonly CounterCall[]>>;
   /** The results of the batches that increment two counters, which nothing else increments. */
   readonly pairs: readonly (readonly number[])[];
   readonly session: readonly SessionEvent[];
-  /** Whether a call found the key that clients only touch. */
+  /** Whether a touch succeeded on the key that no client ever puts. */
   readonly isCreatedByTouch: boolean;
 }
 
-/** The clocks of the nodes may be faster than that of the clients. */
+/** The fraction of a TTL that must pass before expiry, as the nodes' clocks may run fast. */
 const TRUSTED_SHARE = 0.9;
 
 /** Returns the first violation, or undefined if there is none. */

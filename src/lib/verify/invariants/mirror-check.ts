@@ -83,7 +83,7 @@ function checkEvents(
   return undefined;
 }
 
-/** A watch owes every change that follows its first event of the key, or its listing. */
+/** A watch must report every change after its first event for the key, or after its listing. */
 function findGap(
   events: readonly SeenEvent[],
   writes: readonly MirrorWrite[],

@@ -50,7 +50,7 @@ export type Ended<Value> = { readonly startMs: number; readonly endMs: number } 
 export interface CallerOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** Each call uses a random one. */
+  /** The clients of the cluster. Each call uses a random one. */
   readonly stores: readonly CheckedStore[];
   readonly timeoutMsMin: number;
   readonly timeoutMsMax: number;
@@ -147,7 +147,6 @@ export function spreadKeys(prefixes: readonly string[], count: number): readonly
   return Array.from({ length: count }, (_, at) => `${prefixes[at % prefixes.length]}k${at}`);
 }
 
-/** Returns two different keys. */
 export function pickTwo(random: Random, keys: readonly string[]): readonly [string, string] {
   const first = random.below(keys.length);
   const second = (first + 1 + random.below(keys.length - 1)) % keys.length;

@@ -35,7 +35,6 @@ export interface TimelineLayout {
   readonly width: number;
 }
 
-/** The character width of the font in the bars. */
 const CHARACTER_WIDTH = 6.7;
 const BAR_PADDING = 18;
 const STEP_MIN = 9;

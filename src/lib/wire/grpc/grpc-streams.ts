@@ -39,9 +39,7 @@ const DIAL_OPTIONS: ChannelOptions = {
 };
 
 export interface DialTarget<Sent, Received> {
-  /**
-   * `host:port`. An invalid address closes the stream with UNAVAILABLE, like an unreachable one.
-   */
+  /** `host:port`. An invalid address fails with UNAVAILABLE, like an unreachable one. */
   readonly address: string;
   readonly method: MethodDefinition<Sent, Received>;
   /** Replaces the default of 5 s. */
@@ -50,7 +48,6 @@ export interface DialTarget<Sent, Received> {
   readonly secureContext?: SecureContext | undefined;
 }
 
-/** Opens a bidirectional stream. */
 export function dialDuplex<Sent, Received>(
   target: DialTarget<Sent, Received>,
   events: LinkEvents<Received>,

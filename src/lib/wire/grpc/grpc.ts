@@ -21,9 +21,7 @@ export function toMethodDefinition<Request, Response>(
   };
 }
 
-/**
- * Converts the error of a failed call, whether it came from the peer, a proxy or grpc-js itself.
- */
+/** Converts the error of a failed call, whether from the peer, a proxy or grpc-js itself. */
 export function fromServiceError(error: Error & Partial<ServiceError>): MatrixError {
   if (error.code === undefined) return MatrixError.from(error);
   const value = error.metadata?.get(ERROR_TRAILER)[0];

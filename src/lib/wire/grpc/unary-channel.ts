@@ -56,7 +56,7 @@ export class UnaryChannel {
   readonly #client: Client;
   readonly #clock: Clock;
 
-  /** The channel connects at the first call. It sends no pings, which many servers punish. */
+  /** Connects at the first call. Sends no keepalive pings, because many servers penalize them. */
   constructor({ address, secureContext, responseBytesMax }: ChannelTarget, clock: Clock) {
     this.#clock = clock;
     const options = {
@@ -132,7 +132,7 @@ export class UnaryChannel {
     };
   }
 
-  /** Calls in flight still finish. */
+  /** Closes the channel, but lets calls in flight finish. */
   close(): void {
     this.#client.close();
   }

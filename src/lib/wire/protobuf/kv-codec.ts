@@ -1,4 +1,4 @@
-// Converts key-value requests and responses between protobuf and the types of `kernel`. Incoming
+// Converts key-value requests and responses between protobuf and the types of `api/kv`. Incoming
 // messages are validated here, and invalid ones are rejected with INVALID_ARGUMENT. Messages with
 // the same shape on both sides need no conversion.
 
@@ -75,7 +75,7 @@ export function toPutRequest(write: PutFields): PutRequestInit {
   return { key, value, precondition: toPrecondition(precondition), ttlMs, lease: id, keepTtl };
 }
 
-/** An older node rejects a case that it does not know, but would ignore the fields of a `put`. */
+/** Picks the oneof case. Older nodes reject an unknown case, but ignore unknown `put` fields. */
 export function putCaseOf({ ttlMs, lease, keepTtl }: Lifetime): PutCase {
   if (keepTtl === true) return 'keepingPut';
   return ttlMs === undefined && lease === undefined ? 'put' : 'expiringPut';

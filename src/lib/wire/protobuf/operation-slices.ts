@@ -12,7 +12,7 @@ import {
 import { type MessageCodec, readMessage } from './message-codec.ts';
 import { BATCH_FIELDS_MAX, type MessageReader } from './message-reader.ts';
 
-/** For the node's end of a stream, which passes frames on without decoding them. */
+/** The node's codec for the stream. It leaves frames encoded, for `decodeOperationSlice`. */
 export const ENCODED_OPERATE_REQUEST: MessageCodec<OperateRequestInit, Uint8Array> = {
   ...OperateRequest,
   decode: (bytes) => bytes,

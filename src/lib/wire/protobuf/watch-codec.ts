@@ -1,4 +1,4 @@
-// Converts the requests and results of a watch between protobuf and the types of `kernel`.
+// Converts the requests and results of a watch between protobuf and the types of `api/kv`.
 
 import type { WatchEvent, WatchRequest, WatchResult } from '../../api/kv/watch-types.ts';
 import type {

@@ -71,7 +71,6 @@ export class FrameQueue<Item> {
     this.#flushSoon();
   }
 
-  /** Removes and returns all items. */
   clear(): Item[] {
     const items = this.#waiting.map(({ item }) => item);
     this.#waiting = [];

@@ -72,7 +72,7 @@ export class FrameReader {
   /** The number of bytes consumed from the first chunk. */
   #offset = 0;
   #partial: PartialFrame | undefined;
-  /** Lowered until the peer has named its stream. */
+  /** The limit on a frame's body. The accepting side lowers it until the peer names its stream. */
   bodyBytesMax = MESSAGE_BYTES_MAX;
   readonly #onSpent: ((chunk: Buffer) => void) | undefined;
 
@@ -125,9 +125,7 @@ export class FrameReader {
     return this.#continue(this.#partial);
   }
 
-  /**
-   * Returns the first chunk once it contains a full header. Joins chunks if the header is split.
-   */
+  /** Returns the first chunk once it has a full header. Joins chunks if the header is split. */
   #chunkWithHead(): Buffer | undefined {
     for (;;) {
       const [first, second] = this.#chunks;

@@ -54,9 +54,9 @@ export interface LinkEvents<Received> {
   onClose(error: MatrixError | undefined): void;
 }
 
-/** Decides by its length whether a large message is buffered (`message-limiter.ts`). */
+/** The receiver's memory budget, which decides if a message is buffered (`message-limiter.ts`). */
 export interface Intake {
-  /** False if there is no memory for a message, or for a field of one that is being split. */
+  /** Reserves memory for a message, or for one field of a split message. False if none is free. */
   reserve(bytes: number): boolean;
   /** More of the reserved bytes have arrived. */
   onProgress(isComplete: boolean): void;
@@ -74,11 +74,10 @@ export interface HeldMemory {
 
 export interface DiscardedField {
   readonly field: number;
-  /** Field 1 of the message in that field. */
+  /** The varint in field 1 of the discarded message (an operation's id), or 0 if it has none. */
   readonly firstNumber: number;
 }
 
-/** Ignores all events. */
 export const NOOP_EVENTS: LinkEvents<unknown> = {
   onFrame() {},
   onDrain() {},

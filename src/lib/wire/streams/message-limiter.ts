@@ -79,7 +79,7 @@ export class MessageLimiter {
     return bytes;
   }
 
-  /** False if the message is split. */
+  /** Returns false if the message does not fit in memory and must be split into its fields. */
   #beginMessage(bytes: Buffer, at: number): boolean {
     const length = bytes.readUInt32BE(at + 1);
     // The downstream reader rejects an oversized prefix itself.
@@ -120,8 +120,8 @@ export class MessageLimiter {
 }
 
 /**
- * Adds the fields that follow while the total stays small. A message for each field of two bytes
- * would take a hundred times their memory.
+ * Returns the size of the first field plus the following ones, while the total stays small. A
+ * separate message for each two-byte field would take a hundred times their memory.
  */
 function withSmallFields(arrived: Buffer, firstBytes: number): number {
   let bytes = firstBytes;

@@ -15,7 +15,7 @@ interface OpenCall<Response> {
   isSent: boolean;
 }
 
-/** The connection moved data that calls with higher ids are queued behind. */
+/** At time `at`, the connection moved data that the calls after `afterId` are queued behind. */
 interface Progress {
   readonly at: number;
   afterId: number;
@@ -23,7 +23,7 @@ interface Progress {
 
 /** The minimum interval between deadline checks. One timer serves thousands of calls. */
 const EXPIRY_INTERVAL_MS = 5;
-/** Progress is recorded in steps of this length, for longer than any attempt timeout. */
+/** Progress is kept in 100 steps of this length, which together outlast any attempt timeout. */
 const PROGRESS_STEP_MS = 100;
 const PROGRESS_STEPS_MAX = 100;
 
@@ -63,9 +63,7 @@ export class OpenCalls<Response> {
     return { id, response };
   }
 
-  /**
-   * Marks the call as sent and returns its remaining time, or undefined if it is already settled.
-   */
+  /** Marks the call as sent and returns its remaining time, or undefined if it is settled. */
   markSent(id: number): number | undefined {
     const call = this.#calls.get(id);
     if (call === undefined) return undefined;
@@ -74,8 +72,8 @@ export class OpenCalls<Response> {
   }
 
   /**
-   * The connection is moving data ahead of the calls after this id; 0 stands for all calls. Earlier
-   * calls gain nothing from it, so a busy node cannot hide that one of them is stuck.
+   * Records that data is moving ahead of the calls after `afterId` (0 means all calls). Earlier
+   * calls get no credit, so that a busy node cannot hide that one of them is stuck.
    */
   noteProgress(afterId: number): void {
     const at = this.#clock.now();
@@ -178,7 +176,7 @@ export class OpenCalls<Response> {
   }
 }
 
-/** A class, because closures for each call cost more. */
+/** This is a class because creating closures for each call would cost more. */
 class CallHandle<Response> implements RemoteCall {
   readonly #calls: OpenCalls<Response>;
   readonly #id: number;

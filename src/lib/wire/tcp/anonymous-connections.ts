@@ -11,7 +11,7 @@ export interface AnonymousLimits {
   readonly streamBytesMax: number;
 }
 
-/** The streams of one full connection fit, as they may all wait for a token to be verified. */
+/** The limits admit one connection's maximum of streams, as all may await token verification. */
 export const ANONYMOUS_LIMITS: AnonymousLimits = {
   connectionsMax: 1024,
   streamBytesMax: 32 * 1024 * 1024,
@@ -54,7 +54,7 @@ export class AnonymousConnections {
     }
   }
 
-  /** Unlike a reset or GOAWAY, this frees the memory even if the client does not read. */
+  /** Destroys the socket. Unlike a reset or GOAWAY, that frees memory even if nobody reads. */
   #evict(socket: Socket): void {
     this.remove(socket);
     socket.destroy();

@@ -23,7 +23,7 @@ export class NotTlsError extends MatrixError {
 }
 
 export interface TlsDial {
-  /** The trusted authorities, the own certificate, and the check of the host name. */
+  /** The trusted authorities, this end's certificate, and the check of the host name. */
   readonly options: Pick<ConnectionOptions, 'secureContext' | 'checkServerIdentity'>;
   /** Returns why the other end must not be trusted. It must check `socket.authorized`. */
   readonly verify: (socket: TLSSocket) => string | undefined;

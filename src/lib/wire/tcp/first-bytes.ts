@@ -32,7 +32,7 @@ export interface DetectOptions {
   readonly decide: (protocol: Protocol, connection: Socket) => void;
 }
 
-/** `detectProtocol`, or a detector that first ends TLS and passes on the decrypted connection. */
+/** `detectProtocol`, or a detector that terminates TLS and passes on the decrypted connection. */
 export type ProtocolDetector = (socket: Socket, options: DetectOptions) => void;
 
 /** The content type of the record that starts every TLS connection (RFC 8446, 5.1). */

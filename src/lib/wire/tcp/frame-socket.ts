@@ -42,7 +42,7 @@ const BEAT = smallFrame(FRAME_KINDS.beat, EMPTY);
 const CHUNKS_AHEAD_MAX = 64;
 /** After a graceful close, the socket is destroyed when it has been idle for this long. */
 const LINGER_MS = 10_000;
-/** The limit regardless of activity, because a peer that does not read can still send. */
+/** The limit on lingering even with activity, because a peer that does not read can still send. */
 const LINGER_MS_MAX = 60_000;
 
 export class FrameSocket {

@@ -39,9 +39,7 @@ export interface TcpTarget<Sent, Received> {
   readonly address: string;
   readonly stream: StreamMethod<Sent, Received>;
   readonly clock: Clock;
-  /**
-   * Falls back to gRPC if the peer accepts the connection and sends no preface within this time.
-   */
+  /** Falls back to gRPC if the peer accepts the connection but sends no preface in this time. */
   readonly prefaceTimeoutMs: number;
   /** Defaults to plain TCP. */
   readonly connect?: Connector | undefined;
@@ -97,9 +95,7 @@ function openStream<Sent, Received>(
 /** Maps the path of each stream to the handler for its connections. */
 export type ServedStreams = ReadonlyMap<string, (frames: FrameSocket) => void>;
 
-/**
- * Creates an entry of `ServedStreams`. `accept` receives the link and returns its event handlers.
- */
+/** Creates an entry of `ServedStreams`. `accept` takes the link and returns its event handlers. */
 export function served<Received, Sent>(
   method: Omit<StreamMethod<Received, Sent>, 'request'> & {
     readonly request: Pick<MessageCodec<never, Received>, 'decode'>;
