@@ -5,7 +5,7 @@ import { LIMITS } from './prophet-config.ts';
 
 type Counts = Readonly<Record<'shards' | 'stores', { readonly size: number }>>;
 
-/** Splits that are already under way still finish, so the limit can be exceeded slightly. */
+/** Throws at the shard limit. Splits under way still finish, so it can be exceeded slightly. */
 export function checkSplit({ shards }: Counts): void {
   if (shards.size < LIMITS.shardsMax) return;
   const text = `Cannot split a shard: the cluster has reached its limit of ${LIMITS.shardsMax} shards`;

@@ -13,7 +13,7 @@ const LIVENESSES = ['up', 'disconnected', 'down'] as const;
 export interface LeaderGaugesOptions {
   readonly metrics: Metrics;
   readonly heartbeats: Heartbeats;
-  /** After this long, a store or shard that has not reported is in trouble. */
+  /** How long a new leader waits for all shards to report before it publishes their health. */
   readonly reportTimeoutMs: number;
 }
 
@@ -29,7 +29,7 @@ export interface Round {
  */
 export class LeaderGauges {
   readonly #options: LeaderGaugesOptions;
-  /** The first round in which the cluster had shards. */
+  /** The time of this term's first round in which the cluster had shards. */
   #waitingSince: number | undefined;
   #isReady = false;
 

@@ -45,13 +45,12 @@ export class Housekeeping {
     const { recovery, machine, config } = this.#options;
     if (recovery === undefined) return;
     const { clusterId, isBootstrapped, maxReplicas } = machine.state.cluster;
-    // A recovery without Prophet's data starts from a placeholder, which must not take effect.
+    // If Prophet's data was lost, the stored `maxReplicas` is a placeholder. Replace it first.
     if (clusterId !== '' && !isBootstrapped && maxReplicas !== config.maxReplicas)
       this.#propose({ type: 'put-config', clusterId, maxReplicas: config.maxReplicas });
     else this.#propose({ type: 'recover', ...recovery });
   }
 
-  /** Starts every task that is due. */
   run(leadership: Leadership): void {
     this.#keepConfig(leadership);
     this.#bootstrap(leadership);
@@ -61,7 +60,7 @@ export class Housekeeping {
     this.#endDrains(leadership);
   }
 
-  /** The leader alone decides the replication factor only while the cluster has no shards. */
+  /** Replicates `--max-replicas`. Once the cluster has shards, all members must agree on it. */
   #keepConfig(leadership: Leadership): void {
     const { machine, config, clusterId, observer } = this.#options;
     const { maxReplicas } = config;
@@ -114,14 +113,14 @@ export class Housekeeping {
     const now = this.#options.clock.now();
     if (now - this.#shardsWrittenAt < LIMITS.shardFlushMs) return;
     const shards = leadership.unwrittenShards();
-    // At an older version, only a wrong report can make a shard look merged.
+    // Below this cluster version no shard merges, so one that looks merged was misreported.
     const canDelete = this.#options.machine.state.clusterVersion >= MERGE_VERSION;
     const merged = canDelete ? [...leadership.heartbeats.mergedIds] : [];
     const shardIds = merged.slice(0, LIMITS.shardsPerProposal);
     if (shards.length + shardIds.length === 0) return;
     this.#shardsWrittenAt = now;
     if (shards.length > 0) this.#propose({ type: 'put-shards', shards });
-    // Second, so that the next leader rarely finds a gap in the routes.
+    // Deletions go after the writes, so that the next leader rarely finds a gap in the routes.
     if (shardIds.length > 0) this.#propose({ type: 'delete-shards', shardIds });
   }
 

@@ -1,6 +1,6 @@
-// Identifies a cluster from its creation to its end, unlike the cluster id, which a user can give
-// to a new cluster again. It comes from the random nonce of the first store that registered, whose
-// record stays after the store is removed, so clusters of earlier releases have one too.
+// The instance id identifies one cluster for its lifetime, whereas a user can reuse a cluster id.
+// It is derived from the random nonce of the first registered store. That record remains after the
+// store is removed, so clusters that earlier releases created have an instance id too.
 
 import { toHex } from '../../lib/kernel/bytes.ts';
 import type { ProphetState } from './state/command-checks.ts';

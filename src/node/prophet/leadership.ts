@@ -67,7 +67,7 @@ export class Leadership {
   readonly #operators: Operators;
   /** Shards whose reported epoch is not persisted yet. */
   readonly #unwritten = new Set<ShardId>();
-  /** The last reports of merged shards, in case a wrong report only made them look merged. */
+  /** The ignored reports of shards that look merged. They are replayed if that proves wrong. */
   readonly #ignored = new Map<ShardId, readonly [StoreId, ShardReport]>();
   /** The ids reserved for new replicas: the half-open range [next, end). */
   #pool = { next: 0, end: 0 };
@@ -145,7 +145,7 @@ export class Leadership {
     this.#view.invalidate(shardId);
   }
 
-  /** Updates the routes. Returns the shards that have lost their last keys, and are forgotten. */
+  /** Updates the routes. Forgets and returns the shards whose last keys this one took over. */
   #insert(shard: ShardMeta): readonly ShardId[] {
     const overlapped = new Set(this.#routes.find(shard, 0).map(({ id }) => id));
     overlapped.delete(shard.id);
@@ -184,7 +184,7 @@ export class Leadership {
     const { shard } = report;
     if (this.#machine.state.catalog.isDropped(shard.id)) return;
     const before = this.heartbeats.meta(shard.id);
-    // A frozen shard reports until its replicas are deleted.
+    // The frozen source of a merge keeps reporting until its replicas are deleted.
     if (before === undefined && this.#isMerged(shard)) {
       this.#ignored.set(shard.id, [storeId, report]);
       forgetOldest(this.#ignored, IGNORED_MAX);
@@ -204,7 +204,7 @@ export class Leadership {
     }
   }
 
-  /** A wrong record may have hidden the ranges of other shards. */
+  /** Runs when a wrong epoch is corrected, because it may have hidden other shards' ranges. */
   #rebuildRoutes(): void {
     this.#routes = new RouteTable(this.heartbeats.metas());
     const ignored = [...this.#ignored.values()];
@@ -212,7 +212,7 @@ export class Leadership {
     for (const [storeId, report] of ignored) this.#takeReport(storeId, report);
   }
 
-  /** Until a new shard is inserted, its range is still routed to the shard that it came from. */
+  /** Records a split event. Call before `#insert`, while the range still routes to the parent. */
   #noteSplit(created: ShardMeta): void {
     const [parent] = this.#routes.find(created, 1);
     if (parent !== undefined && parent.id !== created.id) this.events.split(created.id, parent.id);
@@ -260,7 +260,7 @@ export class Leadership {
    */
   initialShardsFor(storeId: StoreId): readonly ShardMeta[] {
     const missed = [...this.#machine.initialShards()].filter((one) => this.#isMissed(one, storeId));
-    // To a new leader, all keyspaces look missed, and each has 8 KiB. The newest come last.
+    // Send only the newest keyspaces: each takes 8 KiB, and to a new leader all look missed.
     const keyspaces = missed.filter(isKeyspaceShard).slice(-INITIAL_KEYSPACES_MAX);
     return [...missed.filter((shard) => !isKeyspaceShard(shard)), ...keyspaces];
   }
@@ -304,7 +304,7 @@ export class Leadership {
   unwrittenShards(): readonly ShardMeta[] {
     const shards: ShardMeta[] = [];
     const persisted = this.#machine.state.shards;
-    // The state machine ignores further shards, which would then fill every batch.
+    // At the limit the state machine ignores new shards, which would then fill every batch.
     const hasRoom = persisted.size < LIMITS.shardsMax;
     for (const id of this.#unwritten) {
       const newest = this.heartbeats.meta(id);
@@ -341,9 +341,9 @@ export class Leadership {
   }
 
   /**
-   * Stores treat a replica with a lower id as an older one that was removed. A split allocates its
-   * ids outside the pool, first for the shard and then for its replicas, so a pool that is older
-   * than the shard cannot be used for it.
+   * Takes a replica id from the pool, or returns undefined if the pool needs a refill. Stores treat
+   * a replica with a lower id as one that was removed. A split allocates the ids of its shard and
+   * then of its replicas outside the pool, so a pool older than the shard is unusable.
    */
   #unusedIdFor(shardId: ShardId): ReplicaId | undefined {
     const { next, end } = this.#pool;

@@ -10,7 +10,7 @@ export interface NodeStores {
   readonly storeId: StoreId;
   /** The stores of the node's earlier disks. */
   readonly predecessors: readonly StoreId[];
-  /** Prophet's leader is so new that a shard without a leader may only not have reported yet. */
+  /** True while Prophet's leader is so new that a leaderless shard may just not have reported. */
   readonly awaitsReports?: boolean;
 }
 

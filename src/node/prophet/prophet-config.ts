@@ -5,7 +5,7 @@ import { LOAD_WINDOW_MS } from '../../lib/kernel/cluster/shard-load.ts';
 export interface ProphetConfig {
   /** The number of voters per shard. */
   readonly maxReplicas: number;
-  /** Nobody has chosen `maxReplicas`, so it never lowers the value of an existing cluster. */
+  /** True if `maxReplicas` is only the default, which never lowers an existing cluster's value. */
   readonly isMaxReplicasDefault?: boolean | undefined;
   /** The number of stores to wait for before creating the first shards. */
   readonly bootstrapExpect: number;
@@ -17,7 +17,6 @@ export interface ProphetConfig {
   readonly storeDownMs: number;
   /** A new leader schedules nothing until 80% of the shards have reported or this time passes. */
   readonly prepareMs: number;
-  /** The time between two scheduling rounds. */
   readonly scheduleIntervalMs: number;
   /** The time over which a store measures the load. */
   readonly loadWindowMs: number;
@@ -81,7 +80,7 @@ export const LIMITS = {
   contradictionMs: 60_000,
   /** The most persisted shards. Members must agree on it, so a change needs a cluster version. */
   shardsMax: 100_000,
-  /** The leader also repairs shards that it cannot persist. This only bounds its memory. */
+  /** Bounds the leader's memory. It exceeds `shardsMax`, as unpersisted shards need repair too. */
   reportedShardsMax: 200_000,
   /** The cluster status warns from this percentage of `shardsMax` or `storesMax`. */
   warningPercent: 80,

@@ -151,7 +151,7 @@ export class Prophet {
       throw mismatch(`Store ${storeId} is in use by a newer process`);
     }
     leadership.members.upgrade.noteStore(storeId, reportedVersion(request.supportedVersion));
-    // Sending the list every time would cost the square of the number of stores.
+    // Send the store list only if it changed, or traffic would be quadratic in the stores.
     const { storesRevision } = machine;
     const hasList =
       request.prophetTerm === leadership.term && request.storesRevision === storesRevision;
@@ -263,9 +263,7 @@ export class Prophet {
     return this.#options.machine.state.stores.get(storeId)?.incarnation;
   }
 
-  /**
-   * Starts or cancels a drain. Rejects a drain immediately if it could never finish (lesson 11).
-   */
+  /** Starts or cancels a drain. Rejects a drain at once if it could never finish (lesson 11). */
   async drain(
     { storeId, cancel }: protocol.DrainRequest,
     deadline: number,
@@ -314,7 +312,6 @@ export class Prophet {
     };
   }
 
-  /** Adds, removes or replaces a Prophet member. */
   async changeMember(
     request: protocol.ChangeMemberRequest,
     deadline: number,
@@ -324,7 +321,7 @@ export class Prophet {
     return {};
   }
 
-  /** The barrier keeps a deposed leader from confirming a policy that has changed. */
+  /** Reads after a barrier, so that a deposed leader cannot confirm an outdated policy. */
   async readPolicy(
     { minRevision }: protocol.ReadPolicyRequest,
     deadline: number,
@@ -394,7 +391,7 @@ export class Prophet {
     return (await this.#catalog(deadline)).report(request, deadline);
   }
 
-  /** The barrier keeps a deposed leader from confirming a keyspace that has been given up. */
+  /** Waits for a barrier, so that a deposed leader cannot confirm a keyspace that was given up. */
   async #catalog(deadline: number): Promise<CatalogLeader> {
     if (this.#options.machine.state.clusterVersion < CATALOG_VERSION)
       await this.#requireVersion(CATALOG_VERSION, deadline);

@@ -12,7 +12,6 @@ import type { ReplicaId, ShardId, StoreId, Term } from '../../lib/kernel/ids.ts'
 import type { Complete } from '../../lib/kernel/json-shape.ts';
 import type { Epoch, ShardMeta } from '../core/shard/model/shard-meta.ts';
 
-/** An empty request or response. */
 export type Empty = object;
 
 export interface StoreDescriptor {
@@ -63,7 +62,7 @@ export interface ShardReport {
   readonly health: readonly ReplicaHealth[];
   readonly sizeBytes: number;
   readonly keys: number;
-  /** What the state takes in the memory of each replica. */
+  /** The memory that each replica of the shard needs. */
   readonly memoryBytes?: number | undefined;
 }
 
@@ -80,7 +79,7 @@ export interface LoadReport extends ShardLoad {
 export interface SplitAdvice {
   /** Unless 0, the store should split its busiest shard into this many parts. */
   readonly splitParts: number;
-  /** Why it should not: a `SplitObstacle`, or ''. */
+  /** Why the store should not split: a `SplitObstacle`, or ''. */
   readonly splitObstacle: string;
 }
 
@@ -110,14 +109,14 @@ export interface StoreHeartbeatRequest {
   readonly isComplete: boolean;
   /** The highest cluster version that the node supports. Defaults to the first version. */
   readonly supportedVersion?: number;
-  /** From the last response. Together they identify the list of stores that the caller has. */
+  /** Both are copied from the last response, and identify the caller's list of stores. */
   readonly prophetTerm?: Term;
   readonly storesRevision?: number;
   /** The busiest shards that this store leads. */
   readonly loads?: readonly LoadReport[];
   /** The node and its host have the CPU time to take over a part of a hot shard. */
   readonly hasIdleCpu?: boolean;
-  /** The memory that the states of all replicas need, and how much they may take; 0 if unknown. */
+  /** The memory that the store's replicas need, and the most that they may use; 0 if unknown. */
   readonly memoryBytes?: number;
   readonly memoryAllowanceBytes?: number;
 }
@@ -233,7 +232,7 @@ export interface MemberStep {
 export interface ChangeMemberRequest {
   readonly action: 'add' | 'remove' | 'replace';
   readonly name: string;
-  /** For `add`. */
+  /** The new member's peer address. Only `add` uses it. */
   readonly address: string;
   /** For `remove` and `replace`: the request is a no-op if the name now has a different id. */
   readonly replicaId: ReplicaId;
@@ -301,11 +300,11 @@ export interface PreparePolicyChangeResponse {
 export const CHANGE_ID_BYTES = 16;
 
 export interface ChangePolicyRequest {
-  /** Random, and the same in every retry. */
+  /** A random id, which is the same in every retry. */
   readonly changeId: Uint8Array;
   /** The change takes effect only if the policy still has this revision. */
   readonly baseRevision: number;
-  /** Determines which tokens have expired. */
+  /** The wall-clock time that determines which tokens have expired. */
   readonly wallMs: number;
   readonly change: PolicyChange;
 }
@@ -337,7 +336,7 @@ export interface PlaceKeyspaceRequest {
 }
 
 export interface PlaceKeyspaceResponse {
-  /** If the shard must be split first, it still belongs to another keyspace or to native keys. */
+  /** The shard that holds the keyspace's key. Until it is split, it may also hold other data. */
   readonly shard: ShardMeta;
 }
 
@@ -346,12 +345,12 @@ export interface LastRevisionRequest {
 }
 
 export interface LastRevisionResponse {
-  /** No dropped shard of the name has got further. 0 if there was none. */
+  /** An upper bound on the revisions of this name's dropped shards, or 0 if there were none. */
   readonly revision: number;
 }
 
 export interface GiveUpKeyspaceRequest extends CatalogEntry {
-  /** The revision that the caller's clock gives. */
+  /** A revision derived from the caller's clock, used to skip revisions that may have been lost. */
   readonly revisionFloor: number;
 }
 
@@ -370,6 +369,6 @@ export interface ReportKeyspacesRequest {
 export interface ReportKeyspacesResponse {
   /** The store must delete these replicas. */
   readonly droppedIds: readonly ShardId[];
-  /** These shards may release the keys of other names, at the reported generation. */
+  /** The shards that may become narrow (release other names' keys) at the reported generation. */
   readonly narrowingIds: readonly ShardId[];
 }

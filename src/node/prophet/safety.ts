@@ -31,7 +31,6 @@ interface Findings {
   readonly warnings: readonly string[];
 }
 
-/** The most items that one list of findings names. */
 const NAMED_MAX = 10;
 const NOTHING: Findings = { blockers: [], warnings: [] };
 

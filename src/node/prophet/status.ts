@@ -10,7 +10,7 @@ import type { ProphetState } from './state/command-checks.ts';
 import type { StoreRecord } from './state/records.ts';
 import type { ClusterInfo, StoreInfo } from './view/cluster-info.ts';
 
-/** The summary names only a sample. The shard list has all of them. */
+/** The summary names only this many under-replicated shards. The shard list has all of them. */
 const UNDER_REPLICATED_NAMED_MAX = 10;
 
 /** The public fields of a store record. */

@@ -41,7 +41,7 @@ const WAITING_SHARE = 0.75;
 /** The size of the budget for callers without permissions, relative to the main one. */
 const ANONYMOUS_SHARE = 0.125;
 const NATIVE_TENANT = '';
-/** A proxy may serve many tenants on one connection. Any further ones count as one. */
+/** A proxy may serve many tenants on one connection. Further ones share its main account. */
 const TENANTS_PER_CONNECTION = 256;
 const SAMPLE_INTERVAL_MS = 1000;
 const STALLED_SAMPLES_MAX = 5;
@@ -140,9 +140,7 @@ export class Admission {
     metrics.gauge('matrixkv_watchers', this.#watchers.size);
   }
 
-  /**
-   * Opens the account of a client connection. `disconnect` closes the connection without flushing.
-   */
+  /** Opens the account of a client connection. `disconnect` closes it without flushing. */
   openClient(disconnect: () => void, tenant = NATIVE_TENANT): Account {
     return this.#open(new Share(this.#responses, tenant), disconnect);
   }
@@ -202,7 +200,7 @@ export class Admission {
     this.#requests.release(tenant, 1);
   }
 
-  /** Idempotent. */
+  /** Frees the watcher's slot. Idempotent. */
   #removeWatcher(watcher: AbortController): void {
     const tenant = this.#watchers.get(watcher);
     this.#watchers.delete(watcher);
@@ -217,8 +215,8 @@ export class Admission {
   }
 
   /**
-   * Called before a read waits. Throws OVERLOADED if its connection has half of the remaining
-   * slots.
+   * Called before a read waits. Throws OVERLOADED if its connection already holds as many waiter
+   * slots as remain free.
    */
   admitWaiter(share: Share): void {
     const { waiters } = share.pool;
@@ -234,7 +232,7 @@ export class Admission {
     if (this.#responses.isExhausted) this.#keepSampling();
   }
 
-  /** Called by an account whose streams wait. The sampler wakes a share that holds memory. */
+  /** Called when streams wait for memory, because the sampler wakes a share that holds some. */
   noteWaitingStreams(): void {
     this.#keepSampling();
   }
@@ -348,9 +346,9 @@ export class Account implements ConnectionBudget, ReservationHost {
     return account;
   }
 
-  /** The same for a user of native keys. There is none without `--auth`. */
+  /** The account of the same connection for a user of native keys, or this one without `--auth`. */
   ofUser(user: string | undefined): Account {
-    // The name of a keyspace has no space.
+    // The space prevents a collision with a keyspace's name, which cannot contain one.
     return user === undefined ? this : this.of(`user ${user}`);
   }
 
@@ -393,7 +391,7 @@ export class Account implements ConnectionBudget, ReservationHost {
     this.#admission.admitWaiter(this.share);
   }
 
-  /** Queues the one waiter of the connection's streams. The limit on watchers bounds those. */
+  /** Queues one waiter for all of the connection's streams, which the watcher limit bounds. */
   waitForStreams(waiter: Waiter): void {
     if (this.#isClosed) return;
     this.#admission.noteWaitingStreams();

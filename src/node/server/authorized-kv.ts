@@ -48,7 +48,7 @@ interface Call {
 
 const HAS_SECRET = { hasSecret: true } as const;
 
-/** Without `--auth` it returns the service itself. */
+/** Wraps the service in permission checks. Without `--auth`, returns the service itself. */
 export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvService {
   if (!access.isEnabled) return kv;
   const guarded =
@@ -121,7 +121,7 @@ export function authorizedKv({ kv, access, clock }: AuthorizedKvOptions): KvServ
   };
 }
 
-/** Without `monitor`, a caller gets the places of the prefixes that it may read or write. */
+/** Limits a caller without `monitor` to the leader hints of prefixes that it may read or write. */
 export function authorizedPlaces(service: PlaceService, access: AccessControl): PlaceService {
   if (!access.isEnabled) return service;
   return {
@@ -172,12 +172,12 @@ function checkReads(call: Call, { keys, ranges }: ReadRequest): void {
   for (const range of ranges) checkRange(call, range);
 }
 
-/** The token of a snapshot is unguessable, and each read of it checks its own keys. */
+/** Needs only some read permission: a snapshot token is unguessable, and reads check their keys. */
 function checkReader({ action, credential }: Call): void {
   credential.authorize('read', action);
 }
 
-/** With a chosen age or lasting holds, a reader could keep the writers of its keys waiting. */
+/** Only a writer of the keys may set `startedAt` or `keepHolds`, which can delay writes. */
 function mayWriteAll(
   { caller: { grants } }: Call,
   { keys, ranges }: { readonly keys: readonly Uint8Array[]; readonly ranges: readonly KeyRange[] },
@@ -200,8 +200,8 @@ function checkLease({ action, credential, caller }: Call, { name }: Pick<LeaseId
 }
 
 /**
- * An id gives power over the lease's keys, which can be anywhere. Omitting the ids would not be
- * enough: the cursor contains a secret, and longer and longer prefixes would find one byte by byte.
+ * Listing needs write access to every key, because a lease id controls keys anywhere. Hiding ids is
+ * not enough: the cursor holds a secret, and growing prefixes would find one byte by byte.
  */
 function checkListing(call: Call, { prefix }: ListLeasesRequest): void {
   if (!call.caller.grants.coversKey('write', EMPTY)) {
@@ -212,7 +212,7 @@ function checkListing(call: Call, { prefix }: ListLeasesRequest): void {
   checkRange(call, { start: prefix, end: prefixEnd(prefix) });
 }
 
-/** Only the lease's leader knows its keys. The denial names none, because they are another's. */
+/** Lets the lease's leader check its keys, as only it knows them. The denial reveals no key. */
 function withWritableKeys({ name }: LeaseId, context: KvContext): KvContext {
   const { action, credential, caller } = authenticate('revoke', context);
   if (caller.grants.coversKey('write', EMPTY)) return context;
@@ -241,13 +241,13 @@ function checkKey(
 function checkRange(call: Call, range: KeyRange): void {
   const { action, credential, caller } = call;
   if (caller.grants.coversRange(range)) return;
-  // The range of a watch of one key has an end that its user never wrote.
+  // Report a watch of one key as that key, because the user never wrote the range's end.
   if (equalBytes(range.end, keyAfter(range.start))) checkRead(call, range.start);
   const lack = `may not read the keys ${describeKeyRange(range)}, because a range must lie within one granted prefix`;
   throw credential.forbid(action, { lack, flags: '--read PREFIX' });
 }
 
-/** The caller may still be allowed to write every key that exists, which only batches can show. */
+/** Throws UNSUPPORTED for partial write access, so that the caller deletes in batches instead. */
 function checkDeletedRange(call: Call, range: KeyRange): void {
   checkRange(call, range);
   if (call.caller.grants.coversRange(range, 'write')) return;
@@ -264,7 +264,7 @@ function withClippedPlaces(context: KvContext, { grants }: Caller): KvContext {
   return { ...context, onForwarded: report };
 }
 
-/** Of all hints, a client needs only the time of the session floor. */
+/** Strips hints, which can reveal others' data. A client needs only the session floor's time. */
 function throwWithoutHints(error: unknown): never {
   if (!(error instanceof MatrixError) || error.hint === undefined) throw error;
   const { code, text, retry, outcome, retryAfterMs } = error;

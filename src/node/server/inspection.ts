@@ -81,7 +81,7 @@ function statusOf({ id, ttlMs, remainingMs, hasSecret }: LiveLease): LeaseStatus
   };
 }
 
-/** The length makes a truncated cursor invalid. */
+/** Appends the name's length, so that a truncated cursor is invalid. */
 function formatCursor({ name, version }: LeaseId): string {
   return `${version}~${view(name).toString('base64url')}~${name.length}`;
 }

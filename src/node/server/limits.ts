@@ -50,9 +50,9 @@ export const BATCH_WRITE_BYTES = 256;
 
 /** The memory size that is assumed for a process without a memory limit. */
 const MEMORY_BYTES_DEFAULT = 1024 * MIB;
-/** A larger budget would only lengthen queues. */
+/** Budgets stop growing at this memory size, because larger ones would only lengthen queues. */
 const MEMORY_BYTES_MAX = 4096 * MIB;
-/** The remaining memory is for the runtime, storage, copies and garbage. */
+/** Bodies get 1/8 and responses 1/32. The rest is for the runtime, storage, copies and garbage. */
 const MEMORY_PER_BODY_BYTE = 8;
 const MEMORY_PER_RESPONSE_BYTE = 32;
 
@@ -86,7 +86,7 @@ export const WATCHERS_RESERVE_MAX = 1000;
 export const DEFAULT_SERVER_LIMITS: ServerLimits = {
   valueBytesMax: VALUE_BYTES_DEFAULT,
   requestsInFlightMax: 4096,
-  // With its reserve, below `connectionsMax`: the connection of an HTTP watcher is never evicted.
+  // This plus its reserve stays below `connectionsMax`, as an HTTP watcher is never evicted.
   watchersMax: 15_000,
   bodyBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_BODY_BYTE,
   responseBytesInFlightMax: MEMORY_BYTES_DEFAULT / MEMORY_PER_RESPONSE_BYTE,
@@ -257,7 +257,7 @@ export function checkGrant({ name, ttlMs }: GrantRequest): void {
 export function checkWatch(request: Omit<WatchRequest, 'waitMs'>): void {
   const { token = '' } = checkedRange(request);
   if (isEmptyRange(request)) throw invalid('The range to watch is empty: start must be before end');
-  // An unset variable must not start a new watch, which would skip changes.
+  // An empty token, as from an unset variable, must not start a new watch and skip changes.
   if (request.token === '') throw invalid('Watch token is empty: omit it to start a new watch');
   if (token.length > WATCH_TOKEN_LENGTH_MAX) {
     throw tooLarge('Watch token', token.length, WATCH_TOKEN_LENGTH_MAX);

@@ -38,14 +38,14 @@ import {
 } from './limits.ts';
 import { checkRangeChecks, checkSnapshotRange, runRead, toReadResponse } from './reads.ts';
 
-/** Watches are not among them, because their duration says nothing about the node's latency. */
+/** The operations that are timed. A watch's duration says nothing about the node's latency. */
 export type KvOperation = Exclude<keyof typeof KV.methods, 'watch'>;
 
 /** Only the client streams have `deleteRange`, which counts as a `batch` in the metrics. */
 export type StreamOperation = KvOperation | 'deleteRange';
 
 export interface Backend {
-  /** Behind `authorizedKv`, which checks the permissions on the keys. */
+  /** The service must be wrapped in `authorizedKv`, which checks the permissions on the keys. */
   readonly kv: KvService;
   readonly limits: ServerLimits;
 }

@@ -10,7 +10,7 @@ import { type KvOperation, mapOperations, OPERATIONS } from './operations.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
 /**
- * They are counted but not timed: the first two last as long as other clients take, and
+ * These operations are counted but not timed. `watch` and `lock` wait for other clients, and
  * `maintenance` stands for all other calls of the etcd API, such as `Compact` and `Status`.
  */
 export const UNTIMED_OPERATIONS = ['watch', 'lock', 'maintenance'] as const;
@@ -38,7 +38,7 @@ export type CountedOperation = KvOperation | (typeof UNTIMED_OPERATIONS)[number]
 
 export interface Meter {
   finished(request: FinishedRequest): void;
-  /** For a failure that is not timed. */
+  /** Counts a failure without recording its latency. */
   rejected(code: ErrorCode): void;
 }
 
@@ -49,7 +49,7 @@ export interface FinishedRequest {
   readonly sentBytes: number;
 }
 
-/** For a watch that has started. */
+/** What a meter records when a watch has started. */
 export const STARTED: FinishedRequest = {
   code: 'OK',
   elapsedMs: 0,
@@ -101,7 +101,7 @@ export class RequestMetrics {
       watch: untimed('watch', { count: (code) => isFailure(code) && this.#reads.count(code) }),
       lock: untimed('lock', this.#writes),
       maintenance: untimed('maintenance', this.#reads),
-      // Only large messages are discarded unread, and writes make them large.
+      // These count as writes, because only large messages are discarded unread.
       unknown: untimed('unknown', this.#writes),
     };
   }
@@ -161,7 +161,7 @@ interface RequestMeterOptions {
   readonly totals: Totals;
 }
 
-/** gRPC reports these two outcomes in the result and HTTP as errors, but they count alike. */
+/** Counts a missing key or a failed precondition in a result like the HTTP error for it. */
 export function codeOfResult(result: object | undefined): RequestCode {
   if (result === undefined) return 'OK';
   if ('found' in result && result.found === false) return 'NOT_FOUND';

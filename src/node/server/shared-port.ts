@@ -16,9 +16,7 @@ export interface SharedPortOptions {
   readonly clock: Clock;
   /** Defaults to plain text only. */
   readonly detect?: ProtocolDetector | undefined;
-  /**
-   * Takes ownership of an HTTP/2 or native-protocol connection. Its first bytes are still unread.
-   */
+  /** Takes ownership of an HTTP/2 or native-protocol connection, with its first bytes unread. */
   readonly acceptHttp2: (connection: Socket, protocol: Protocol) => void;
 }
 

@@ -1,4 +1,4 @@
-// One account for each connection, which all its requests share.
+// Gives each HTTP connection its memory budget account, and selects the account for a request.
 
 import type { Socket } from 'node:net';
 import type { Account, Admission } from './admission.ts';
@@ -8,7 +8,7 @@ interface PaidRequest extends Caller {
   readonly route: Route;
 }
 
-/** Which of a connection's accounts counts a request. Nobody can charge another's keyspace. */
+/** Selects the account that pays for a request. Only a keyspace's users can charge it. */
 export function payerOf(own: Account, request: PaidRequest): Account {
   const { route, credential, socket, headers } = request;
   if (route.keyspaceOf === undefined)

@@ -15,7 +15,7 @@ export class WatchPoller {
     this.#events = metrics.series('matrixkv_watch_events_total');
   }
 
-  /** If the signal is aborted, it rejects with `abortReason`, whatever the service returns. */
+  /** Rejects with `abortReason` once the signal is aborted, whatever the service returns. */
   async poll(request: WatchRequest, context: KvContext): Promise<WatchResult> {
     const { signal } = context;
     let result: WatchResult;

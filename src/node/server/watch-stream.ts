@@ -35,7 +35,7 @@ export interface WatchStreamPorts {
 /** The connection of a stream. */
 export interface WatchSink {
   readonly account: Account;
-  /** The caller holds it until `run` has returned. */
+  /** The caller holds the allocation until `run` has returned. */
   readonly allocation: Allocation;
   /** Counts the start of the stream, and a failure that ends it. */
   readonly meter: Meter;
@@ -124,7 +124,7 @@ export class WatchStream {
     }
   }
 
-  /** The stream keeps its token, which grows with the number of shards. */
+  /** Charges the stream's watch token to the budget, because it grows with the number of shards. */
   #chargeToken(allocation: Allocation, { length }: string): void {
     if (length <= this.#chargedBytes) return;
     allocation.charge(length - this.#chargedBytes);

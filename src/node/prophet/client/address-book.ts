@@ -30,7 +30,7 @@ export interface PeerAccess {
 const STORES_MAX = 10_000;
 
 export class AddressBook {
-  /** From `--initial-prophet`. */
+  /** The members that `--initial-prophet` lists. */
   readonly configured: readonly MemberAddress[];
   #membership: Membership | undefined;
   #members: readonly Member[];
@@ -116,8 +116,8 @@ export class AddressBook {
   }
 
   /**
-   * True from a broken connection until the next message from that address. Callers avoid it,
-   * because the address of a deleted pod rejects nothing, so that each attempt takes a timeout.
+   * True from a broken connection until the next message from that address. Callers avoid a lost
+   * address, because a deleted pod refuses no connections, so each attempt would time out.
    */
   isLost(address: string | undefined): boolean {
     return address !== undefined && this.#lost.has(address);

@@ -107,7 +107,7 @@ export class ProphetLink {
   #isDisconnected = false;
   #isClosed = false;
   #prophetTerm = 0;
-  /** The last list that Prophet sent, and its revision in `#prophetTerm`. */
+  /** The last list of stores that Prophet sent, and its revision in `#prophetTerm`. */
   #stores: StoreUpdates['stores'] = [];
   #storesRevision = 0;
   /** The incarnation that Prophet has registered. */
@@ -119,8 +119,8 @@ export class ProphetLink {
 
   /**
    * Registers the store, and retries until Prophet responds. Idempotent: the same disk gets the
-   * same id. Rejects with STORE_MISMATCH or STORE_REMOVED if the store must not run, and with
-   * UNAVAILABLE if the link closes first.
+   * same id. Rejects with one of the `FENCED` codes if the store must not run, and with UNAVAILABLE
+   * if the link closes first.
    */
   async register(): Promise<RegisterStoreResponse> {
     const { clock, random, observer } = this.#options;
@@ -162,7 +162,6 @@ export class ProphetLink {
     }
   }
 
-  /** Starts sending heartbeats for a registered store. */
   start(store: LocalStore): void {
     this.#store = store;
     const { clock, heartbeatMs = HEARTBEAT_MS } = this.#options;

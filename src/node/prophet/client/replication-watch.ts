@@ -1,6 +1,6 @@
-// Implements `--ready-when-replicated`: asks Prophet how many shards lack a replica because of this
-// node. It asks from the start until none does, and again while a local replica is corrupt. A node
-// that merely falls behind stays ready, or an overload would make all nodes unready.
+// Implements `--ready-when-replicated`: polls Prophet for the shards that lack a replica because of
+// this node. Polling runs from startup until there are none, and again while a local replica is
+// corrupt. A node that merely falls behind stays ready, or an overload would make all unready.
 
 import { type Clock, every, type Timer } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';

@@ -18,7 +18,7 @@ export interface ReportBatch {
   readonly shards: readonly LocalShard[];
 }
 
-/** Prophet learns of this much growth at once, because the memory decides where a shard fits. */
+/** Memory growth of this size is reported at once, because Prophet places shards by memory. */
 const MEMORY_STEP_BYTES = 1024 * 1024;
 
 export class ShardReports {

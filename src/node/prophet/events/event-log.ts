@@ -95,8 +95,8 @@ export class EventLog {
 }
 
 /**
- * Oldest first. Without a position these are the newest events, and with one the next ones, so that
- * a reader who follows the log skips none.
+ * Returns events oldest first. Without a position it selects the newest ones. With a position it
+ * selects those right after it, so that a reader who follows the log skips none.
  */
 export function selectEvents(
   events: readonly ClusterEvent[],

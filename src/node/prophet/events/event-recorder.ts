@@ -47,7 +47,7 @@ export class EventRecorder implements OperatorListener {
   readonly #options: EventRecorderOptions;
   /** The condition of each store in the previous round. */
   readonly #stores = new Map<StoreId, StoreCondition>();
-  /** The running operations. They are described at the start, when all their replicas exist. */
+  /** Running operations, described at their start, because a step may remove a named replica. */
   readonly #actions = new Map<ShardId, Action>();
   readonly #splits: ExpectedSplit[] = [];
 
@@ -81,7 +81,7 @@ export class EventRecorder implements OperatorListener {
     }
   }
 
-  /** Keeps the reason until the shards with these ids report. */
+  /** Remembers the reason of a split, for the event that is recorded when its shards report. */
   expectSplit(split: ExpectedSplit): void {
     this.#splits.push({ ...split, reason: split.reason.slice(0, REASON_LENGTH_MAX) });
     if (this.#splits.length > EVENTS_MAX) this.#splits.shift();
@@ -196,7 +196,7 @@ export class EventRecorder implements OperatorListener {
     this.#options.record({ ...event, shardId: plan.shardId, storeId: addedTo(plan) ?? NO_ID });
   }
 
-  /** Includes the id, because a node keeps its name when it gets a new disk. */
+  /** Names a store with its id too, because a node keeps its name when it gets a new disk. */
   #name(storeId: StoreId): string {
     const name = this.#options.machine.state.stores.get(storeId)?.name;
     return name === undefined ? 'an unknown store' : `store ${storeId} (${name})`;

@@ -9,7 +9,7 @@ export interface MemberGroup extends ReplicatedGroup {
   members(): readonly MemberHealth[];
   /** True while the leader's log may hold a configuration change that `members` lacks. */
   hasPendingChange(): boolean;
-  /** False if the step is unsafe or impossible now. */
+  /** Starts a step of a membership change. Returns false if it is unsafe or impossible now. */
   takeStep(step: MemberStep): boolean;
 }
 
@@ -21,13 +21,13 @@ export interface VersionReport {
   readonly supportedVersion: number;
   /** The cluster version in the node's data directory. A release without it cannot start there. */
   readonly clusterVersion: number;
-  /** Older releases report none. */
+  /** Absent if the node runs an older release. */
   readonly clusterOptions?: ClusterOptions;
 }
 
 export interface LocalMember {
   readonly name: string;
-  /** From `--initial-prophet`. */
+  /** The members that `--initial-prophet` lists. */
   readonly configured: readonly MemberAddress[];
   /** True if the node was started with `--join`. */
   readonly isJoining: boolean;

@@ -95,7 +95,7 @@ function stayingVoters({ members, replicas }: GroupView): readonly MemberHealth[
   return replicas.filter(({ replicaId, isLearner }) => !isLearner && !leaving.includes(replicaId));
 }
 
-/** A removal is complete once the leader has applied it: then the member is no longer listed. */
+/** Drops the leaving members that the leader's Raft configuration no longer contains. */
 export function withoutRemoved({ members, replicas }: GroupView): readonly Member[] {
   const listed = members.filter(
     ({ isLeaving, replicaId }) =>

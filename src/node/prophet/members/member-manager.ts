@@ -80,7 +80,7 @@ export class MemberManager {
     const deadline = this.#options.clock.now() + LIMITS.proposalMs;
     if (this.upgrade.isDue) this.#inBackground('upgrade', () => this.upgrade.raise(deadline));
     if (machine.state.membership === undefined || view.replicas.length === 0) return;
-    // An unlisted member deletes its replica, so no entry that adds it may be left to apply.
+    // Wait for pending changes: one may add a member that, once unlisted, deletes its replica.
     const listed = group.hasPendingChange() ? view.members : withoutRemoved(view);
     if (listed !== view.members) this.#inBackground('unlist', () => this.#put(listed, deadline));
     const step = nextSteps(view).find((candidate) => group.takeStep(candidate));
@@ -128,7 +128,7 @@ export class MemberManager {
     return false;
   }
 
-  /** Undefined if the request changes nothing. */
+  /** Validates the request and returns the new members, or undefined if nothing changes. */
   #plan(request: ChangeMemberRequest): readonly Member[] | undefined {
     const view = this.#view();
     if (view.replicas.length === 0) throw new MatrixError('NOT_LEADER', 'Prophet has a new leader');
@@ -145,7 +145,7 @@ export class MemberManager {
     return withAbsentFoundersReplaced({ ...view, members });
   }
 
-  /** The first change turns the leader's configuration into the replicated membership. */
+  /** Checks the leader's `--initial-prophet`, which the first change makes the membership. */
   #checkFounders({ members, replicas, leader }: GroupView): void {
     const { name } = this.#options.local;
     const isLeaderListed = stayingMember(members, name)?.replicaId === leader;
@@ -201,7 +201,7 @@ export class MemberManager {
     return { members, replicas: this.health(), leader, nextId: cluster.nextId };
   }
 
-  /** `members` must be derived from the current state, with no await in between. */
+  /** Proposes `members`, which must derive from the current state with no await in between. */
   async #put(members: readonly Member[], deadline: number): Promise<void> {
     const { machine, local, propose } = this.#options;
     const { revision = 0, founders = local.configured } = machine.state.membership ?? {};

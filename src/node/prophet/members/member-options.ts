@@ -1,6 +1,6 @@
-// Compares the options of Prophet's members that apply to the whole cluster, during one term of its
-// leader. The replication factor changes only when all members agree, so that an election cannot
-// drop replicas. The leader's own value of the other options applies.
+// Compares the cluster-wide options of Prophet's members during one leader term. The replication
+// factor changes only when all members agree, so that an election cannot drop replicas. For the
+// other options, the leader's own value applies.
 
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { isClaimed, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
@@ -36,7 +36,7 @@ export function clusterOptionsOf(config: ProphetConfig): ClusterOptions {
 
 export class MemberOptions {
   readonly #options: MemberOptionsOptions;
-  /** By name. Undefined for a member that did not respond. */
+  /** Each member's options by its name. Undefined for a member that did not respond. */
   readonly #reports = new Map<string, ClusterOptions | undefined>();
   #askedAt = Number.NEGATIVE_INFINITY;
   #completedAt = Number.NEGATIVE_INFINITY;
@@ -103,7 +103,7 @@ export class MemberOptions {
       .join(', ');
   }
 
-  /** By member. Undefined for one that is unreachable or runs an older release. */
+  /** Each member's value of the option. Undefined if it is unreachable or of an older release. */
   #values(option: string): ReadonlyMap<string, string | undefined> {
     const { config, local } = this.#options;
     const reportOf = (name: string): ClusterOptions | undefined =>
@@ -119,7 +119,7 @@ export class MemberOptions {
     );
   }
 
-  /** Returns the round of questions that is in flight, if any. */
+  /** Asks the other members for their options if that is due. Returns the calls in flight. */
   #ask(): Promise<void> | undefined {
     const { clock, local } = this.#options;
     if (this.#asking !== undefined || clock.now() - this.#askedAt < ASK_MS) return this.#asking;

@@ -25,7 +25,6 @@ export interface VersionUpgradeOptions {
   readonly propose: (command: Command, deadline: number) => Promise<number>;
 }
 
-/** The most blockers that one message names. */
 const NAMED_MAX = 5;
 
 export class VersionUpgrade {

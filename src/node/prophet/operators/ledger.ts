@@ -18,7 +18,7 @@ export interface Running {
   readonly addBytesPerStore: ReadonlyMap<StoreId, number>;
   /** A store that was assigned this many bytes in the last minute gets no new replicas. */
   readonly addBytesMax: number;
-  /** Without it, no load moves. */
+  /** If absent, the scheduler does not balance by load. */
   readonly loadHistory?: LoadHistory;
 }
 
@@ -35,7 +35,7 @@ export class Ledger {
   /** Snapshot bytes in flight to and from each store. */
   readonly #receiving = new Map<StoreId, number>();
   readonly #sending = new Map<StoreId, number>();
-  /** The number of these snapshots. */
+  /** The number of planned snapshots to and from each store. */
   readonly #copiesTo = new Map<StoreId, number>();
   readonly #copiesFrom = new Map<StoreId, number>();
   /** Bytes assigned to each store in the last minute. */
@@ -80,7 +80,7 @@ export class Ledger {
     return this.#leaders.get(storeId) ?? 0;
   }
 
-  /** The estimate may be too high, because a store's report may already include a new replica. */
+  /** The projected memory use. It may be too high if a report already includes a new replica. */
   memoryBytes(storeId: StoreId): number {
     return this.#memory.get(storeId) ?? 0;
   }
@@ -147,8 +147,8 @@ function change(counts: Map<StoreId, number>, storeId: StoreId, by: number): voi
 }
 
 /**
- * A lower bound, because a planned snapshot may not have started yet. The stores' snapshot tokens
- * enforce the hard limit.
+ * Estimates the bytes of the snapshots that no operator requested. This is a lower bound, because a
+ * planned snapshot may not have started yet. The stores enforce the hard limit themselves.
  */
 function unplannedBytes(reported: number, planned = 0): number {
   return Math.max(0, reported - planned) * REPORTED_COPY_BYTES;

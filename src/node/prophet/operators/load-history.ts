@@ -14,14 +14,14 @@ const WINDOWS = 3;
 
 export class LoadHistory {
   readonly rounds: number;
-  /** The newest share is the last. */
+  /** Each store's shares, oldest first. */
   #shares = new Map<StoreId, readonly number[]>();
 
   constructor(config: Pick<ProphetConfig, 'loadWindowMs' | 'scheduleIntervalMs'>) {
     this.rounds = Math.ceil((WINDOWS * config.loadWindowMs) / config.scheduleIntervalMs);
   }
 
-  /** Call once per round. A store that is not listed starts again. */
+  /** Call once per round. A store that is missing from `shares` loses its history. */
   add(shares: ReadonlyMap<StoreId, number>): void {
     const extend = (id: StoreId, share: number): readonly number[] =>
       [...(this.#shares.get(id) ?? []), share].slice(-this.rounds);

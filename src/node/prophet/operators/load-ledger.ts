@@ -1,4 +1,4 @@
-// Projects the cost of the requests that each store serves, after the running operators.
+// Projects each store's request load from hot shards after the running operators have finished.
 
 import { costOf, LOAD_REPORTS_MAX, NO_LOAD } from '../../../lib/kernel/cluster/shard-load.ts';
 import type { StoreId } from '../../../lib/kernel/ids.ts';
@@ -46,7 +46,7 @@ export class LoadLedger {
     return variation ? this.of(storeId) - variation.below * this.total : 0;
   }
 
-  /** Unbounded for a store that may lead more hot shards than it reports. */
+  /** The load at the store's highest recent share. Infinite if its history or report is partial. */
   atMost(storeId: StoreId): number {
     const variation = this.#history?.variationOf(storeId);
     if (variation === undefined || (this.#hotLeaders.get(storeId) ?? 0) >= LOAD_REPORTS_MAX)
@@ -80,12 +80,12 @@ export function loadShares(cluster: ClusterInfo): ReadonlyMap<StoreId, number> {
   return new Map(ids.map((id) => [id, loads.of(id) / loads.total]));
 }
 
-/** 0 unless the shard is hot. */
+/** The load that one replica puts on its store, or 0 unless the shard is hot. */
 export function replicaCost(shard: ShardInfo, role: 'leader' | 'follower'): number {
   return isHot(shard) ? costOf(shard.load ?? NO_LOAD, role) : 0;
 }
 
-/** What a leader transfer takes from one store to another. */
+/** The load that a leader transfer moves from one store to another. */
 export function leadershipCost(shard: ShardInfo): number {
   return replicaCost(shard, 'leader') - replicaCost(shard, 'follower');
 }

@@ -17,9 +17,7 @@ export interface Operator {
   /** The replica that the plan adds or promotes, or NO_ID if there is none. */
   readonly newId: ReplicaId;
   readonly steps: readonly Step[];
-  /**
-   * The number of steps that reports have confirmed. Never decreases: replica ids are not reused.
-   */
+  /** The steps that reports have confirmed. Never decreases, as replica ids are not reused. */
   readonly done: number;
   /** The shard's expected epoch, if only this operator changes it. */
   readonly epoch: Epoch;

@@ -10,18 +10,21 @@ import { isHealthy } from '../view/quorum.ts';
 import { acceptsReplica, isOpen, isServing, replicaOf } from './placement.ts';
 import type { PolicyContext } from './policy.ts';
 
-/** In reads per second. Balancing by count may fill a store up to it. A source has twice that. */
+/**
+ * In reads per second. Balancing by count may raise a store's load up to this value. Balancing by
+ * load relieves only stores with at least twice this value.
+ */
 export const LIGHT_LOAD = 250;
-/** Smaller differences are not worth a move. */
+/** A target's load must be this far below the source's, or the move is not worthwhile. */
 export const TOLERANCE_PERCENT = 20;
-/** A source is this far above the mean. Any other would only get its load back later. */
+/** A source must be this far above the mean load, or it would only get load back later. */
 const EXCESS_PERCENT = 5;
-/** Afterwards the target exceeds the source by at most a third of the old difference. */
+/** A move takes at most this share of the difference, so it overshoots by at most a third. */
 const MOVED_SHARE_MAX = 2 / 3;
-/** Beside one very hot shard, moving the lukewarm ones would gain nothing. */
+/** A smaller share gains nothing, such as a barely hot shard next to a very hot one. */
 const MOVED_SHARE_MIN = 1 / 200;
 
-/** What one store can give up of a shard. */
+/** A leadership or a replica that a store can give up, and the load that moves with it. */
 interface Offer {
   readonly shard: ShardInfo;
   readonly cost: number;
@@ -97,7 +100,7 @@ function relieve(relief: Relief, context: PolicyContext): Plan | undefined {
   return { ...common, type: 'move', fromId, storeId: to.id, movesLeader: isLeader(shard) };
 }
 
-/** The one that lowers the sum of squares the most. */
+/** Returns the move that most lowers the sum of the squares of the stores' loads. */
 function bestMove(
   offers: readonly Offer[],
   { from, targets }: Relief,

@@ -1,5 +1,5 @@
-// Moves keyspaces off a store whose index memory is nearly used up, to stores that stay below that
-// mark. No move crowds a store, so none is undone. The other balancers keep to the same mark.
+// Moves keyspaces off a store whose index memory is nearly full (`isMemoryCrowded`). A target must
+// stay below that threshold, as in the other balancers, so no move is undone later.
 
 import type { Plan } from '../operators/plan.ts';
 import type { ShardInfo, StoreInfo } from '../view/cluster-info.ts';
@@ -22,7 +22,7 @@ export function balanceMemory(
     .filter((store) => isOpen(store) && ledger.canReceive(store.id) && !isMemoryCrowded(store))
     .sort((a, b) => usedPartOf(a) - usedPartOf(b) || ledger.replicas(a.id) - ledger.replicas(b.id));
   if (targets.length === 0) return undefined;
-  // The largest first, which takes the fewest moves.
+  // Move the largest shards first, because that takes the fewest moves.
   for (const shard of shards.sort((a, b) => b.memoryBytes - a.memoryBytes)) {
     const plan = planFor(shard, targets, context);
     if (plan !== undefined) return plan;

@@ -30,7 +30,7 @@ export function balanceReplicas(isFree: IsFree, context: PolicyContext): Plan | 
     shardsOn: (id) => cluster.shards.heldBy(id),
     isTarget: (store) => isOpen(store) && ledger.canReceive(store.id),
     accepts: (shard, from) => acceptsReplica({ shard, from }, context),
-    // Any other replica may become the leader, so the effect is unknown.
+    // When a hot leader moves, any replica may take over, so the effect on load is unknown.
     costOf: (shard, from) =>
       isHot(shard) && shard.leader?.storeId === from.id
         ? Number.POSITIVE_INFINITY
@@ -76,9 +76,9 @@ interface Resource {
   readonly countOf: (storeId: StoreId) => number;
   readonly shardsOn: (storeId: StoreId) => ReadonlyIdSet;
   readonly isTarget: StoreTest;
-  /** Tests the targets for one shard. */
+  /** Returns a test of whether a store can be the target for this shard. */
   readonly accepts: (shard: ShardInfo, from: StoreInfo) => StoreTest;
-  /** The load that the move takes along. */
+  /** The load that moves to the target. */
   readonly costOf: (shard: ShardInfo, from: StoreInfo) => number;
 }
 
@@ -122,7 +122,7 @@ function findMove(context: PolicyContext, resource: Resource): Move | undefined 
   return undefined;
 }
 
-/** `balanceLoad` would undo a move that makes the loads less even. */
+/** Also rejects a target that would make the loads less even, as `balanceLoad` would undo that. */
 function targetTest(
   { shard, from }: Omit<Move, 'to'>,
   resource: Resource,

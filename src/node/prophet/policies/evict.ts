@@ -31,11 +31,9 @@ export const FULL_DISK_CHAIN: readonly Policy[] = evictionChain({
 });
 
 interface Eviction {
-  /** True for a store that must be evicted. */
   readonly isEvicted: (store: StoreInfo) => boolean;
   /** True for a store that may receive a leader. */
   readonly mayLead: (store: StoreInfo) => boolean;
-  /** A human-readable reason, for the log. */
   readonly reason: (storeId: StoreId) => string;
 }
 
@@ -87,7 +85,6 @@ function moveReplica(
   };
 }
 
-/** True if the replica's store is known and matches the predicate. */
 function isOn(
   cluster: ClusterInfo,
   replica: ReplicaDescriptor,

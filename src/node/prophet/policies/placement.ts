@@ -1,7 +1,7 @@
 // Selects the store for a new replica. A candidate is up, has free space, is within its snapshot
-// limits, and neither it nor its host holds the shard yet. Candidates are ranked by the fewest
-// replicas of the shard in the same zone, then on the same host, then by whether they have memory
-// to spare, and then by the lowest load.
+// limits, and lacks the shard, as does its host if there are enough hosts. Candidates are ranked by
+// the fewest replicas of the shard in the same zone, then on the same host, then by whether they
+// have memory to spare, then by the fewest replicas overall, and then by free space.
 
 import { isKeyspaceShard } from '../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../lib/kernel/assert.ts';
@@ -49,7 +49,7 @@ export function chooseStore(
   }
 }
 
-/** The first of these replicas for which a store qualifies. The others may wait for their host. */
+/** Picks the first replica that has a target store. Others may have to wait for their host. */
 export function chooseReplacement(
   shard: ShardInfo,
   context: PolicyContext,
@@ -63,8 +63,8 @@ export function chooseReplacement(
 }
 
 /**
- * Tests whether a store can take a new replica, regardless of snapshot limits. A store cannot while
- * it still has data of a corrupt replica of the shard. Replicas that share a host may go on so.
+ * Tests whether a store can take a new replica, regardless of snapshot limits. It cannot while it
+ * has data of a corrupt replica of the shard. A replica that shares a host may still share one.
  */
 function eligibleFor(
   cluster: ClusterInfo,
@@ -84,7 +84,7 @@ function eligibleFor(
     hasMemory(store, shard, store.memoryBytes);
 }
 
-/** For rebalancing: an eligible target with memory to spare that does not worsen the spread. */
+/** Tests a rebalancing target: it is eligible, has memory to spare, and keeps the spread. */
 export function acceptsReplica(
   { shard, from }: { readonly shard: ShardInfo; readonly from: StoreInfo },
   context: PolicyContext,
@@ -105,14 +105,14 @@ export function replicaOf({ meta }: ShardInfo, store: StoreInfo): ReplicaDescrip
   return must(replicaOn(meta, store.id), 'The store must hold the shard');
 }
 
-/** True if any store could take the replica, now or once it has received other ones. */
+/** True if any store could take the replica, now or once its snapshot limits allow it. */
 export function hasTarget(cluster: ClusterInfo, shard: ShardInfo, leavingId?: ReplicaId): boolean {
   return [...cluster.stores.values()].some(eligibleFor(cluster, shard, leavingId));
 }
 
 /**
- * A host that is down counts while it holds replicas. Otherwise a repair would put a quorum on one
- * of the remaining hosts, and that host alone could then acknowledge writes and lose them.
+ * True if each replica can have its own host. A down host counts while it holds replicas, or a
+ * repair would put a quorum on one host, which could then acknowledge writes and lose them.
  */
 function hasEnoughHosts(cluster: ClusterInfo): boolean {
   const hosts = new Set<string | StoreId>();
@@ -123,7 +123,7 @@ function hasEnoughHosts(cluster: ClusterInfo): boolean {
   return false;
 }
 
-/** A keyspace is never split, so one replica of it can fill a store that is not even crowded. */
+/** Checks that a keyspace fits on the disk. It never splits, so it can fill a `roomy` store. */
 function hasRoom(store: StoreInfo, { meta, sizeBytes }: ShardInfo): boolean {
   if (!isKeyspaceShard(meta)) return true;
   const after = { capacityBytes: store.capacityBytes, freeBytes: store.freeBytes - sizeBytes };

@@ -31,7 +31,7 @@ export const REPAIR_CHAIN: readonly Policy[] = [
   adoptOrphanedData, // A store holds corrupt data of a replica whose id is unknown.
 ];
 
-/** Includes the shards with orphaned data, which only the store of that data reports. */
+/** The shards that need repair, and those for which a store reports orphaned corrupt data. */
 export function repairCandidates(context: PolicyContext): readonly ShardInfo[] {
   const { stores, shards } = context.cluster;
   const orphaned = [...stores.values()]
@@ -184,7 +184,7 @@ function isSafeToLose(
 
 /**
  * The highest rank is removed first. The criteria, in order: dead, unresponsive, draining, shares a
- * zone, shares a host, is not the leader, and has the most loaded store.
+ * zone, shares a host, is not the leader, and is on the store with the most replicas.
  */
 function rankForRemoval(
   shard: ShardInfo,

@@ -69,7 +69,7 @@ function planFor(shard: ShardInfo, context: PolicyContext): Plan | undefined {
   return undefined;
 }
 
-/** Among equals the leader comes last, because moving it needs a leader transfer first. */
+/** Sorts the most co-located replicas first. On a tie the leader is last: it needs a transfer. */
 function crowdedFirst(cluster: ClusterInfo, shard: ShardInfo) {
   return shard.meta.replicas
     .flatMap(({ replicaId, storeId }) => {

@@ -103,7 +103,7 @@ export class PolicyState {
   }
 }
 
-/** Compares items by identity. A changed item is deleted and then written again. */
+/** Writes the items that differ by identity. A changed item is deleted and then written again. */
 function writeDifference<Item>(
   batch: ApplyBatch,
   lists: {

@@ -39,7 +39,7 @@ import { isPolicyKey, PolicyState } from './policy-state.ts';
 import type { ClusterRecord, StoreRecord } from './records.ts';
 import * as records from './records.ts';
 
-/** Placeholders for the fields that a store fills in when it registers, which it does first. */
+/** Placeholders for a store that a recovery adds. The store fills them in when it registers. */
 const UNREGISTERED: Omit<StoreRecord, keyof KnownStore> = {
   address: '',
   httpAddress: '',
@@ -260,14 +260,14 @@ export class ProphetMachine implements StateMachine {
     return done(accepted);
   }
 
-  /** Returns the id of the new shard, or 0 unless the key is free. */
+  /** Returns the id of the new shard, or 0 if a shard already holds the keyspace's key. */
   #addKeyspace(command: CommandOf<'add-keyspace'>, batch: ApplyBatch): CommandResult {
     const known = { shards: this.#shards.values(), id: this.#cluster.nextId };
     const shard = this.#catalog.newShard(command, known);
     if (shard === undefined) return done(0);
     const text = checkShard(shard);
     if (text !== undefined) return rejected({ code: 'INVALID_ARGUMENT', text });
-    // This also allocates its ids.
+    // Writing the shard also advances `nextId` past its ids.
     this.#putShard(shard, batch);
     return done(shard.id);
   }
@@ -303,7 +303,7 @@ export class ProphetMachine implements StateMachine {
     return done(maxReplicas);
   }
 
-  /** A claim that was proposed before the first membership change may be applied after it. */
+  /** Rejects a claim that was proposed before the first membership change but applied after it. */
   #claimFounder(name: string, nonce: Uint8Array, batch: ApplyBatch): CommandResult {
     if (this.#membership === undefined) return this.#claimMember(name, nonce, batch);
     return rejected({ code: 'UNAVAILABLE', text: "Prophet's membership has changed" });

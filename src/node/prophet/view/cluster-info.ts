@@ -32,7 +32,7 @@ export interface ShardInfo {
   readonly health: ReadonlyMap<ReplicaId, ReplicaHealth>;
   /** The size in the leader's last report, or 0 before the first one. */
   readonly sizeBytes: number;
-  /** Likewise, what the state takes in the memory of each replica. */
+  /** The memory that each replica needs, from the same report. */
   readonly memoryBytes: number;
   /** Undefined unless a leader has recently reported it among its busiest shards. */
   readonly load?: ShardLoad | undefined;
@@ -46,7 +46,7 @@ export interface ClusterInfo {
   readonly shards: Shards;
 }
 
-/** There is no way to visit all shards, because no periodic work may cost that much. */
+/** Deliberately offers no iteration over all shards, which is too costly for periodic work. */
 export interface Shards {
   readonly size: number;
   get(id: ShardId): ShardInfo | undefined;
@@ -56,7 +56,7 @@ export interface Shards {
   inCondition(condition: ShardCondition): ReadonlyIdSet;
 }
 
-/** `shard-conditions.ts` defines them. */
+/** The states in which a shard needs attention, as defined in `shard-conditions.ts`. */
 export type ShardCondition =
   | 'leaderless'
   | 'under-replicated'

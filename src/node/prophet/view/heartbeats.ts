@@ -30,7 +30,7 @@ export interface StoreStats {
   readonly snapshotsReceiving: number;
   readonly hasIdleCpu: boolean;
   readonly memoryBytes: number;
-  /** Infinity if the store has not reported one. */
+  /** The most memory that the store's replicas may use, or Infinity if it has not reported it. */
   readonly memoryAllowanceBytes: number;
   /** The store's corrupt replicas, which are permanently quarantined. */
   readonly corrupt: ReadonlyMap<ShardId, ReplicaId>;
@@ -83,7 +83,7 @@ export class Heartbeats {
   readonly #stats = new Map<StoreId, StoreStats>();
   readonly #incarnations = new Map<StoreId, number>();
   readonly #statuses = new Map<ShardId, ShardStatus>();
-  /** The shards by the store of the leader in their status. */
+  /** The shards that each store leads, according to `#statuses`. */
   readonly #led = new IdSets<StoreId>();
   /** The shards that were not persisted when they first reported, and may still not be. */
   readonly #unpersisted = new Set<ShardId>();
@@ -160,7 +160,7 @@ export class Heartbeats {
     return true;
   }
 
-  /** A store repeats its last measurement, even of a shard that it has stopped leading. */
+  /** Records loads only from leaders, because a store repeats them after it has stopped leading. */
   takeLoads({ storeId, loads = [] }: StoreHeartbeatRequest, now: number): void {
     for (const load of loads) {
       if (this.#statuses.get(load.shardId)?.leader?.storeId === storeId) this.loads.take(load, now);
@@ -300,9 +300,7 @@ export class Heartbeats {
 class Contradictions {
   readonly #known = new Map<ShardId, { readonly storeId: StoreId; readonly since: number }>();
 
-  /**
-   * Notes that a store contradicts the recorded state. True once it has done so for long enough.
-   */
+  /** Notes that a store contradicts the recorded state. True once that has lasted long enough. */
   isLasting(shardId: ShardId, { storeId, now }: { storeId: StoreId; now: number }): boolean {
     const known = this.#known.get(shardId);
     if (known?.storeId === storeId) return now - known.since >= LIMITS.contradictionMs;

@@ -35,7 +35,7 @@ export class RouteTable {
     const own = isReserved(shard.start) ? this.#pieces.at(narrowStart(shard)) : undefined;
     if (own?.id === shard.id && isNarrow(own) !== isNarrow(shard)) {
       if (isNewerEpoch(own.epoch, shard.epoch)) return;
-      // No successor reports the keys that a shard has released.
+      // Remove the wide range here, because no other shard reports the keys that were released.
       if (isNarrow(shard)) this.remove(shard.id);
     }
     const merged: ShardMeta[] = [];
@@ -67,7 +67,7 @@ export class RouteTable {
     this.#pieces.removeAll(({ id }) => id === shardId);
   }
 
-  /** True if newer shards hold all its keys. A split always leaves it the last ones. */
+  /** True if newer shards hold all the shard's keys. After a split it still has its last ones. */
   isMerged(shard: ShardMeta): boolean {
     let reached = shard.start;
     for (const piece of this.find(shard, 0)) {
@@ -79,7 +79,7 @@ export class RouteTable {
     return false;
   }
 
-  /** A gap is a shard that is neither persisted nor reported. No insertion opens a new one. */
+  /** True if some range has no persisted or reported shard. An insertion never opens a gap. */
   hasGap(): boolean {
     while (this.checkSlice());
     return this.#coveredUntil !== undefined;

@@ -20,7 +20,7 @@ export const SHARD_CONDITIONS: ReadonlyMap<ShardCondition, Test> = new Map<Shard
   ['hot', (_, shard) => isHot(shard)],
 ]);
 
-/** In reads per second. Balancing ignores the load of a shard below it. */
+/** Balancing ignores the load of a shard below this cost, in reads per second. */
 const HOT_COST_MIN = 20;
 
 export function isHot({ load }: ShardInfo): boolean {

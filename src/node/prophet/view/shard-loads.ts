@@ -1,15 +1,15 @@
-// The last reported load of each shard. It outlives a leader change, because the new leader needs
-// a few seconds to measure it, and the shard must not look cold meanwhile.
+// The last reported load of each shard. An entry survives a change of the shard's leader, because
+// the new leader needs a few seconds to measure the load, and the shard must not look cold.
 
 import type { ShardId } from '../../../lib/kernel/ids.ts';
 import type { LoadReport } from '../protocol.ts';
 
-/** Two windows of a store's measurement, and a heartbeat. */
+/** A load expires after two of a store's measurement windows, plus time for a heartbeat. */
 const KEEP_MS = 12_000;
 
 export class ShardLoads {
   readonly #onChanged: (shardId: ShardId) => void;
-  /** In the order of their times. */
+  /** Ordered by report time, oldest first, so that `expire` can stop early. */
   readonly #loads = new Map<ShardId, { readonly load: LoadReport; readonly at: number }>();
 
   constructor(onChanged: (shardId: ShardId) => void) {

@@ -31,7 +31,7 @@ export interface ShardQuery {
   readonly limit?: number | undefined;
 }
 
-/** This release sends the fields that older ones omit. */
+/** `Complete` makes the optional fields required: only older releases omit them. */
 export type SafetyView = Complete<Safety> & { readonly storeId: number };
 export type MemberView = Member & Complete<Pick<Member, 'id' | 'state'>>;
 export interface ClusterView extends Complete<Cluster> {

@@ -47,7 +47,7 @@ export interface AdminOptions extends PeerAccess {
 
 const ROUTES_PER_CALL = 1000;
 const TRANSFER_ATTEMPTS_MAX = 3;
-/** A leader rejects a transfer to a node that has just started, until it hears from it. */
+/** How long to retry: a leader rejects a transfer to a restarted node until it hears from it. */
 const TRANSFEREE_WAIT_MS = 1000;
 const TRANSFEREE_POLL_MS = 50;
 

@@ -50,7 +50,7 @@ export interface ClusterReportsOptions extends FanOutOptions {
   readonly reports: LocalReports;
 }
 
-/** The last time that a Date can hold. One later event would fail every response that has it. */
+/** The latest time that a Date can hold. A later event is dropped, as it would fail to format. */
 const WALL_MS_MAX = 8.64e15;
 
 export class ClusterReports {

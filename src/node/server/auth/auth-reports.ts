@@ -28,7 +28,7 @@ export interface AuthQuery {
 }
 
 const TLS_MODES = ['off', 'prefer', 'require'] as const;
-/** Every release responds to this call. */
+/** A call that every release serves, and whose response shows the node's supported version. */
 const VERSION_PROBE = { case: 'probeReplica', value: { shardId: PROPHET_SHARD } } as const;
 
 export class AuthReports {

@@ -82,7 +82,7 @@ export class PolicyAdmin implements PolicyService {
     return { revision, ...collected };
   }
 
-  /** A Prophet member of an older release cannot name the nodes that block the cluster version. */
+  /** Names the nodes that block the cluster version, which an older Prophet member cannot do. */
   async #explain(error: unknown, context: PolicyContext): Promise<never> {
     if (!hasCode(error, 'UNSUPPORTED')) throw error;
     const { nodes } = await this.status(context);

@@ -33,7 +33,7 @@ export class PolicyCache implements PolicySource {
   #confirmedAt = Number.NEGATIVE_INFINITY;
   #lastFailure: string | undefined;
   #pollTimer: Timer | undefined;
-  /** Pending exactly while the copy may be used. */
+  /** Set exactly while the copy is fresh enough to use. */
   #expiryTimer: Timer | undefined;
   #isPolling = false;
   /** The request of `catchUp`, which does not wait for a poll that may hang on a former leader. */
@@ -109,7 +109,7 @@ export class PolicyCache implements PolicySource {
     }
   }
 
-  /** Responses to a poll and to `catchUp` can arrive in either order. */
+  /** Keeps the newest revision, because a poll and `catchUp` can complete in either order. */
   #accept(policy: Policy, sentAt: number): void {
     if (this.#isClosed) return;
     const { log } = this.#options.observer;

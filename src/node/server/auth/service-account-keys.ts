@@ -13,7 +13,7 @@ export interface ServiceAccountKeysOptions {
   readonly log: Logger;
 }
 
-/** A program that overwrites the file leaves it empty for a moment. */
+/** An empty file is read again after this delay, because overwriting empties it for a moment. */
 const REREAD_AFTER_MS = 100;
 
 export class ServiceAccountKeys {
@@ -68,7 +68,7 @@ export class ServiceAccountKeys {
 
   async #read(): Promise<string> {
     const { keysFile, clock } = this.#options;
-    // A key set is ASCII like PEM, and is saved by the same editors and shells.
+    // `readPem` also suits a JSON key set, which is ASCII and is saved by the same tools.
     const text = (await readPem(keysFile)).trim();
     if (text !== '' || this.#text === '') return text;
     await sleep(clock, REREAD_AFTER_MS);

@@ -44,7 +44,7 @@ const CLOCK_TOLERANCE_SECONDS = 30;
 const TIME_MS_MAX = 8.64e15;
 /** Beyond this limit, the oldest token is evicted, and is verified again if it returns. */
 const PROOFS_MAX = 10_000;
-/** Verification uses the thread pool, which forged tokens must not take from the storage engine. */
+/** Limits verifications, so that forged tokens cannot take the storage engine's thread pool. */
 const RUNNING_MAX = 1;
 /** Further tokens are rejected with UNAVAILABLE. */
 const WAITING_MAX = 512;
@@ -127,7 +127,7 @@ export class ServiceAccounts implements ServiceAccountVerifier {
   #proofOf(payload: JWTPayload, { thumbprint }: SigningKey): Proof | Denial {
     const { keys } = this.#options;
     const user: unknown = payload.sub;
-    // Otherwise the issuer could act as any user.
+    // Accept only service account subjects, or the issuer could act as any user.
     const isAccount = typeof user === 'string' && user.startsWith(SERVICE_ACCOUNT_PREFIX);
     if (!isAccount || nameProblem(user) !== undefined) {
       return invalid(`its subject is not ${SERVICE_ACCOUNT_PREFIX}NAMESPACE:NAME`);

@@ -60,7 +60,7 @@ export class Reservation implements ReadBudget {
     return this.#turn;
   }
 
-  /** The last `run` waited in a moving queue: if it timed out, another is likely to succeed. */
+  /** True if other reads were served while the last `run` waited, so a retry may well succeed. */
   get wasQueueMoving(): boolean {
     return this.#grantsWhileWaiting > 0;
   }

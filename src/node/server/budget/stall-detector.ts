@@ -1,4 +1,4 @@
-// One direction of a connection: whether bytes are waiting for the client, and whether they move.
+// Detects a stall in one direction of a connection: work waits for the client, and none moves.
 // Progress is sampled, so that no request has to read the clock.
 
 export class StallDetector {

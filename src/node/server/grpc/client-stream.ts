@@ -52,9 +52,7 @@ export interface ClientStreamOptions {
   readonly observer: Observer;
 }
 
-/**
- * Backpressure: the stream stops reading operations while more response bytes than this are queued.
- */
+/** Backpressure: the stream stops reading while more response bytes than this are queued. */
 const RESPONSE_BYTES_MAX = 8 * 1024 * 1024;
 const FRAME_BYTES = 1024 * 1024;
 /** The heap size of a queued error. A request of two bytes can cause one. */
@@ -218,7 +216,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
     });
   }
 
-  /** Whether the caller has permissions now. The link learns of the first time. */
+  /** Returns whether the caller has permissions now. The first time, marks the link authorized. */
   #checkPermissions(): boolean {
     const { hasPermissions } = this.#credential;
     if (hasPermissions && !this.#hasShownPermissions) {
@@ -250,7 +248,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   #take(operation: ReadOperation, startedAt: number): void {
     const { clock, observer } = this.#options;
     const { request, bytes: receivedBytes } = operation;
-    // It needs no allocation, because it must work on an overloaded node.
+    // A cancellation takes no allocation, because it must work on an overloaded node.
     if (request.case === 'cancelPoll') {
       this.#polls.cancel(request.value.id);
       return;
@@ -371,7 +369,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   }
 }
 
-/** Polls and the library's own requests are not in the table, and do not count in the metrics. */
+/** The request's row in `OPERATIONS`. Polls, `places` and `authenticate` have none. */
 function operationOf({ case: name }: Request): StreamOperation | undefined {
   if (name === 'poll' || name === 'cancelPoll') return undefined;
   if (name === 'places' || name === 'authenticate') return undefined;

@@ -21,9 +21,7 @@ export class OperationFeed {
   readonly #options: OperationFeedOptions;
   /** Encoded frames. The first one can be the remainder of a frame. */
   #frames: Uint8Array[] = [];
-  /**
-   * The cost since the last yield. It spans frames, because many small ones can arrive in one tick.
-   */
+  /** The cost since the last yield. It spans frames, as many small ones can arrive in a tick. */
   #cost = 0;
   #isYielding = false;
   #isPaused = false;

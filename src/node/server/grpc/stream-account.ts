@@ -1,12 +1,12 @@
-// Charges the memory of a client stream to its user while that has permissions, and to the budget
-// for anonymous callers otherwise. The first message of a stream may hold both its token and a
-// large write, so it must be buffered before the caller is known.
+// Charges a client stream's memory to its user if that user has permissions, and to the budget for
+// anonymous callers otherwise. The first message of a stream may hold both its token and a large
+// write, so it must be buffered before the caller is known.
 
 import type { Account } from '../admission.ts';
 
 export class StreamAccount {
   readonly #main: Account;
-  /** As of the latest request. */
+  /** The account of the latest request. */
   #selected: Account | undefined;
   /** The queued bytes that accounts other than the main one count. */
   #queued: Map<Account, number> | undefined;

@@ -1,5 +1,5 @@
 // The watch polls of one client stream. They wait far longer than other operations, so they take
-// watcher slots, and end with the stream. One counts as a request if it starts a watch or fails.
+// watcher slots, and end with the stream. Metrics count only polls that start a watch or fail.
 
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
@@ -40,7 +40,7 @@ export class StreamPolls {
     this.#options = options;
   }
 
-  /** Releases the allocation after the response, unless it throws. */
+  /** Releases the allocation after the response. If `start` throws, the caller must release it. */
   start({ watch, waitMs }: PollRequest, poll: AdmittedPoll): void {
     if (watch === undefined) throw invalid('The poll has no watch');
     const { start, end, token, initial } = fromWatchRequest(watch);
@@ -83,7 +83,7 @@ export class StreamPolls {
   }
 }
 
-/** Has the stream's current credential, because a client can replace its token while it waits. */
+/** Uses the stream's current credential, as a client can replace its token during a poll. */
 class PollContext implements KvContext {
   readonly deadline: number;
   readonly signal: AbortSignal;

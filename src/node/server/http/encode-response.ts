@@ -26,7 +26,7 @@ export function encodeResponse(
   return [encoded, ...moreChunks];
 }
 
-/** For `transfer-encoding: chunked`, in which an empty chunk would end the body. */
+/** Encodes one chunk of a chunked body. Skips an empty piece, which would end the body. */
 export function encodeChunk(piece: Uint8Array): Uint8Array {
   if (piece.length === 0) return EMPTY;
   return Buffer.concat([Buffer.from(`${piece.length.toString(16)}\r\n`), piece, LINE_END]);

@@ -41,7 +41,7 @@ interface Incoming {
 
 /** A request may arrive in this many chunks of any size. */
 const PIECES_MIN = 16;
-/** Beyond that, the average chunk must be this large: a small one costs more than it holds. */
+/** With more chunks, their average must be this large, as a tiny one costs more than it holds. */
 const PIECE_BYTES_MIN = 1024;
 
 export class FastPathConnection {
@@ -60,7 +60,7 @@ export class FastPathConnection {
   #responses = 0;
   /** The size of the response that is being sent. */
   #unsentBytes = 0;
-  /** The account that counts it. */
+  /** The account that is charged for the current request and its response. */
   #payer: Account;
   #isEnding = false;
   #probe: Timer | undefined;
@@ -109,7 +109,6 @@ export class FastPathConnection {
     this.#socket.destroy();
   }
 
-  /** Hands the connection over to Node's HTTP server. */
   handOver(): void {
     const socket = this.#socket;
     this.#release();
@@ -148,9 +147,7 @@ export class FastPathConnection {
     else if (this.#isFragmented(this.#incoming)) this.handOver();
   };
 
-  /**
-   * True if the body arrives in tiny chunks, which the fallback path coalesces (`request-body.ts`).
-   */
+  /** True if the body arrives in tiny chunks, which only `request-body.ts` coalesces. */
   #isFragmented({ request }: Incoming): boolean {
     const pieces = this.#pieces.length;
     const bytes = request.headBytes + request.bodyBytes - this.#missingBytes;
@@ -237,10 +234,10 @@ export class FastPathConnection {
     else socket.write(lastChunk, this.#finish);
   }
 
-  /** As in `send-stream.ts`, the response is the last of its connection. */
+  /** Sends a streamed response. As in `send-stream.ts`, it is the last of its connection. */
   async #stream(response: RouteResponse, stream: NonNullable<RouteResponse['stream']>) {
     const socket = this.#socket;
-    // No probe may get between the chunks.
+    // Disable the half-open probe, whose bytes would corrupt the chunked body.
     socket.off('end', this.#end);
     const headers = { ...response.headers, 'transfer-encoding': 'chunked' };
     let hasHead = false;

@@ -21,7 +21,7 @@ export interface FastPathOptions {
   readonly accountOf: (socket: Socket) => Account;
 }
 
-/** How often idle connections are checked. A slower request is handed to Node's server. */
+/** How often connections are checked. A request that spans two checks goes to Node's server. */
 const WATCH_INTERVAL_MS = 5_000;
 
 export class FastPath implements FastPathHost, ClosesIdle {

@@ -30,14 +30,14 @@ const RUNNING_MAX = 32;
 /** How often a half-open connection is probed, to detect a client that has disconnected. */
 export const PROBE_INTERVAL_MS = 1_000;
 /**
- * Clients ignore this (RFC 9110, 15.2), but the host of a disconnected client resets the
- * connection.
+ * Probes a half-closed connection. Clients ignore a 100 response (RFC 9110, 15.2), but the host of
+ * a disconnected client resets the connection.
  */
 export const HALF_OPEN_PROBE = 'HTTP/1.1 100 Continue\r\n\r\n';
 
 /** A client that is idle for this long after its last response is not going to read it. */
 const LINGER_IDLE_MS = 5_000;
-/** The total equals the request timeout. */
+/** This many rounds of `LINGER_IDLE_MS` equal the request timeout of 60 s. */
 const LINGER_ROUNDS_MAX = 12;
 const LINGER_BYTES_MAX = 1024 * 1024 * 1024;
 

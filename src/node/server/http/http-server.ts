@@ -2,8 +2,7 @@
 //
 // 1. `shared-port.ts` ends TLS, and diverts gRPC and the native protocol.
 // 2. `fast-path-connection.ts` serves common requests directly from the socket. At the first
-// request
-//    that it cannot serve, it hands the connection to Node's HTTP server.
+//    request that it cannot serve, it hands the connection to Node's HTTP server.
 // 3. `http-connection.ts` orders the pipelined requests that Node has parsed, and
 //    `request-handler.ts` serves them.
 //
@@ -37,7 +36,7 @@ export interface HttpServerOptions extends RouteOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
-  /** Further addresses that serve the same, each with its own limit on connections. */
+  /** Further addresses that serve the same APIs, each with its own limit on connections. */
   readonly extraAddresses?: readonly HostPort[];
   readonly access: AccessControl;
   /** The node's memory budget. Without it, the server creates its own. */
@@ -49,8 +48,8 @@ export interface HttpServerOptions extends RouteOptions {
   /** Ends TLS before the protocol is detected. It applies only with `acceptHttp2`. */
   readonly detect?: SharedPortOptions['detect'];
   /**
-   * The routes of other APIs on this port. The list of routes at `/` leaves them out. One replaces
-   * a native route with the same method and path.
+   * The routes of other APIs on this port, which the list at `/` omits. Each replaces a native
+   * route with the same method and path.
    */
   readonly extraRoutes?: readonly Route[];
   /** Counts all connections of the process. */
@@ -80,7 +79,7 @@ const HEADER_BYTES_MAX = 64 * 1024;
 const REQUEST_TIMEOUT_MS = 60_000;
 /** Longer than the 60 s idle timeout of common load balancers, so that they close first. */
 const KEEP_ALIVE_TIMEOUT_MS = 72_000;
-/** A connection that stays idle for longer is unlikely to be reused just as it is closed. */
+/** How long `drain` waits. A connection idle for longer is unlikely to be reused as it closes. */
 const DRAIN_MS = 1_000;
 
 const LISTEN_REASONS: Readonly<Record<string, string>> = {

@@ -14,9 +14,7 @@ export interface OpenConnectionsOptions {
   readonly observer: Observer;
 }
 
-/**
- * All other ports count as peer ports. Neither kind can take the last descriptors from the other.
- */
+/** Other ports count as peer ports. Neither kind can take the other's last descriptors. */
 export interface ClientPort {
   /** The client port and those of `--etcd-listen`. */
   readonly ports: readonly number[];

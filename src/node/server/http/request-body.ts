@@ -33,7 +33,7 @@ export function readBody(options: BodyOptions, take: BodyTaker): void {
   let { bytesMax, lookUp } = options;
   let isFinished = false;
   const pieces = new Pieces();
-  /** Reads nothing until the limit is known. */
+  /** Pauses the request to look up a higher limit, once. Without one, fails with TOO_LARGE. */
   const raise = (next: () => void): void => {
     const raised = lookUp?.();
     lookUp = undefined;

@@ -43,8 +43,8 @@ export async function sendStream(
 }
 
 /**
- * A client that has disconnected looks like one that has half-closed, and an idle stream would take
- * two progress reports to tell them apart.
+ * Aborts a stream when its client half-closes. A disconnected client looks the same, and an idle
+ * stream would need two progress reports to tell them apart.
  */
 export function abortAtHalfClose(
   { request: { socket }, response }: Exchange,
@@ -59,7 +59,7 @@ export function abortAtHalfClose(
   response.once('close', () => socket.off('end', end));
 }
 
-/** A pipelined response gets the socket only after the earlier ones have been sent. */
+/** Runs once the response has the socket, which a pipelined one gets after the earlier ones. */
 function whenFirst(response: ServerResponse, run: () => void): void {
   if (response.socket === null) response.once('socket', run);
   else run();

@@ -29,9 +29,7 @@ export function batchRoutes(backend: Backend): Route[] {
   ];
 }
 
-/**
- * A 412 response like that of a single write, with the current version of every key in the batch.
- */
+/** A 412 response like that of a single write, with the current version of every key. */
 function preconditionFailed(result: BatchResult, text: string): RouteResponse {
   return errorResponse(new MatrixError('PRECONDITION_FAILED', text), { fields: { ...result } });
 }

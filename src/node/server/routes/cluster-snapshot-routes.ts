@@ -36,7 +36,7 @@ import {
 
 const PAUSE_MS_DEFAULT = 5000;
 const SNAPSHOT_ID = /^[0-9a-f]{32}$/;
-/** Fits the most shard ids, each with 16 digits. */
+/** Large enough for `DONE_SHARDS_MAX` shard ids of 16 digits each. */
 const RENEW_BYTES_MAX = 1024 * 1024;
 
 export function clusterSnapshotRoutes(

@@ -97,7 +97,7 @@ async function set(
   return jsonResponse({ key: text, error: '' });
 }
 
-/** Separate from `set`, which would keep the ignored fields in memory while it waits. */
+/** A separate function, so that `set` does not retain the body's ignored fields while it waits. */
 function readSetBody(request: RouteRequest): { readonly text: string; readonly value: Uint8Array } {
   const body = readWrite(request);
   return { text: stringField(body, 'key'), value: utf8(stringField(body, 'value')) };

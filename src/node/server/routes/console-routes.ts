@@ -19,7 +19,7 @@ import {
   textResponse,
 } from './route.ts';
 
-/** The same path from `src` in the repository, and from `dist` in the package and the image. */
+/** This path is valid both from `src` in the repository and from `dist` in a package or image. */
 const BUILD_DIRECTORY = new URL('../../../../dist/console/', import.meta.url);
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
@@ -69,7 +69,7 @@ export function consoleRoutes(directory: URL = BUILD_DIRECTORY): Route[] {
   const serve = async (name: string, headers: Headers): Promise<RouteResponse> => {
     files ??= loadFiles(directory).catch((cause: unknown) => {
       files = undefined;
-      // The path follows the comma, and callers without credentials must not learn it.
+      // Cut the message at the comma, to hide the file path from callers without credentials.
       const [reason] = reasonOf(cause).split(',');
       const text = `This build does not include the web console: run \`npm ci\` to build it (${reason})`;
       throw new MatrixError('UNSUPPORTED', text, { cause });

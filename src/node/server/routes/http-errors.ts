@@ -87,7 +87,7 @@ const MALFORMED: ParserRejection = {
   text: 'Malformed HTTP/1.1 request',
 };
 
-/** By the code of the parser's error. */
+/** The responses to errors of Node's HTTP parser, by error code. */
 const PARSER_REJECTIONS: Readonly<Record<string, ParserRejection>> = {
   HPE_HEADER_OVERFLOW: {
     status: '431 Request Header Fields Too Large',
@@ -138,7 +138,7 @@ function retryAfter(status: number, error: MatrixError): Record<string, string> 
   return { 'retry-after': String(Math.max(1, Math.ceil(delayMs / 1000))) };
 }
 
-/** RFC 9110, 15.5.2. A browser shows no password dialog for this scheme. */
+/** A 401 needs a challenge (RFC 9110, 15.5.2). Browsers show no password dialog for Bearer. */
 function challenge(status: number): Record<string, string> {
   return status === 401 ? { 'www-authenticate': 'Bearer realm="matrixkv"' } : {};
 }

@@ -63,7 +63,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       permission: 'monitor',
       summary: 'Lists the keyspaces of the etcd API: ?partial=',
       query: ['partial'],
-      // Only on request, or an older mkv would silently leave keyspaces out of a backup.
+      // A partial list is opt-in, or an older mkv would silently leave keyspaces out of a backup.
       handle: async ({ query, context }) =>
         jsonResponse(
           query.flag('partial')
@@ -113,7 +113,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
         ]);
         const pem = optionalString(json, 'clientAuthorities');
         const plain = { ...readSettings(json), ...Object.fromEntries(modes) };
-        // The text may hold a private key too.
+        // Audit only the fingerprints, because the PEM text may also hold a private key.
         const audited =
           pem !== undefined &&
           authoritiesIn(pem)

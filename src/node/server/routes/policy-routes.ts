@@ -158,14 +158,14 @@ async function revokeFromUser(
     if (!hasOwnRole(policy, grants.name)) {
       throw new MatrixError('NOT_FOUND', 'The user does not exist, or has no role of its own');
     }
-    // A mistake in the second change must prevent the first. The time affects only tokens.
+    // A dry run, so that an invalid second change prevents the first. Only tokens use the time.
     for (const change of changes) policy = applyChange(policy, { change, wallMs: 0 });
   }
   const flags = grants.roles.map((role) => `--role ${role}`).join(' ');
   return commit(service, request, { changes, rest: `mkv user revoke ${grants.name} ${flags}` });
 }
 
-/** `rest` is the command that finishes the work after the first change. */
+/** Commits the changes in order. If a later one fails, the error suggests the command `rest`. */
 async function commit(
   service: PolicyService,
   request: RouteRequest,
@@ -210,7 +210,7 @@ async function createToken(service: PolicyService, request: RouteRequest): Promi
   return jsonResponse({ token: secret, id, expiresAt, ...result } satisfies NewToken, 201);
 }
 
-/** The names differ from `user` and `token`, which identify the caller in an audit record. */
+/** Avoids the field names `user` and `token`, which identify the caller in an audit record. */
 function auditDetails(change: PolicyChange): JsonObject {
   switch (change.type) {
     case 'grant-permissions':

@@ -80,7 +80,7 @@ function stepsOf(service: RestoreService): readonly Step[] {
     {
       path: '/v1/restore/load',
       summary: 'Stores the keys and values in the body: ?backupId=',
-      // Above this cluster's limit, so that the error can name the key and the remedy.
+      // This exceeds the cluster's value limit, so that the error can name the key and the remedy.
       bodyBytesMax: ENTRY_BYTES_CEILING,
       run: (backupId, { body, context }) => service.load(backupId, body, context),
     },

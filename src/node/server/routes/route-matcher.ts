@@ -24,7 +24,7 @@ export class RouteMatcher {
     this.#byPath = Map.groupBy(routes, ({ path }) => path);
   }
 
-  /** One lookup, without decoding. It finds the routes of keys and those without parameters. */
+  /** Finds a `/v1/kv/{key}` route or one without parameters, in one lookup and without decoding. */
   findExact(method: string, rawUrl: string): Route | undefined {
     const path = rawUrl.startsWith(KV_PREFIX) ? KEY_PATH : pathOf(rawUrl);
     return this.#byPath.get(path)?.find((route) => route.method === method);

@@ -25,9 +25,7 @@ import {
   type RouteResponse,
 } from './route.ts';
 
-/**
- * The Content-Range of a complete upload by `curl -C - -T`, which sends -1 for an unknown length.
- */
+/** The Content-Range of a complete upload by `curl -C - -T`. An unknown length is sent as -1. */
 const FROM_THE_START = /^bytes 0-(-?\d+)\/(-?\d+)$/i;
 
 export interface RunnerOptions extends OwnNames {
@@ -101,7 +99,7 @@ export class RouteRunner {
     let response: RouteResponse;
     const { credential, allocation } = call;
     try {
-      // The body may have taken a minute. The key-value service repeats the check for its routes.
+      // Authorize again, as the body may have taken a minute. Key-value calls check again anyway.
       if (route.operation === undefined) credential.authorize(route.permission, nameOf(route));
       const query = Query.parse(queryOf(call.rawUrl));
       if (route.query !== 'any') query.allowOnly([...route.query, 'timeout']);

@@ -28,10 +28,10 @@ export interface Route {
   readonly kind: RouteKind;
   /** Set on key-value routes, whose requests count in the metrics that all protocols share. */
   readonly operation?: KvOperation;
-  /** Makes another route count in those metrics. */
+  /** Counts a route without `operation` in the shared metrics, under this name. */
   readonly countsAs?: CountedOperation;
   readonly bodyBytesMax: number;
-  /** For a route whose limit a setting can raise. It is called before a larger body is read. */
+  /** Looks up a configured higher limit, before a body above `bodyBytesMax` is read. */
   lookUpBodyBytes?(caller: Caller): Promise<number>;
   /** The allowed query parameters besides `timeout`. Others are rejected, unless this is `any`. */
   readonly query: readonly string[] | 'any';
@@ -47,20 +47,18 @@ export interface Route {
    */
   readonly isRaw?: true;
   handle(request: RouteRequest): Promise<RouteResponse> | RouteResponse;
-  /**
-   * Extra fields for an error body. `request` is absent if it was rejected before it was parsed.
-   */
+  /** Extra fields for an error body. `request` is absent if it was rejected before parsing. */
   errorFields?(request?: RouteRequest): Readonly<Record<string, string>>;
   /**
    * Lets a `watch` route replace a response that is not a stream, including a rejection before
    * `handle`. The metrics count the original status.
    */
   adapt?(response: RouteResponse, headers: Headers): RouteResponse;
-  /** For an API whose clients send their token in another way. */
+  /** Extracts the credential, for an API whose clients send their token in another way. */
   credentialOf?(socket: ClientSocket, headers: Headers): Credential;
   /** The keyspace that a request addresses, if it is valid. It pays for the request's memory. */
   keyspaceOf?(socket: ClientSocket, headers: Headers): string | undefined;
-  /** For an API with its own error format. `status` is set if it overrides that of the code. */
+  /** Formats errors for an API with its own format. If set, `status` overrides that of the code. */
   errorResponse?(error: MatrixError, status: number | undefined): RouteResponse;
 }
 

@@ -30,7 +30,7 @@ import {
   serving,
 } from './route.ts';
 
-/** A step covers at most one shard, so a request reaches as far as a scan. */
+/** A step covers at most one shard, so this lets a delete span as many shards as a scan. */
 const DELETE_STEPS_MAX = 128;
 
 const TOKEN_VERSION = 1;
@@ -122,7 +122,7 @@ async function deleteStep(
     scan: (request) => kv.scan(request, context),
     batch: (writes) => kv.batch(writes, context),
   });
-  // A step can take a quarter of a second, and a timeout would lose the count.
+  // Stop at half the timeout: a step can take 250 ms, and a timeout would lose the count.
   const untilMs = (clock.now() + context.deadline) / 2;
   let steps = 0;
   await deletion.run(() => {
@@ -133,7 +133,7 @@ async function deleteStep(
   return rest === undefined ? { count } : { count, next: rest.start };
 }
 
-/** The rules of the client library's `deleteRange`: an unset variable must not widen the range. */
+/** Rejects empty bounds as the client library does, so an unset variable cannot widen the range. */
 function checkDeletedBounds(query: Query): void {
   const reject = (problem: string): never => {
     const remedy = 'use prefix, or start and end, or all=true for every key';

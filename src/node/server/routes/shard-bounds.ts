@@ -1,4 +1,4 @@
-// How the lists of shards present their bounds. Those above the native keys have kilobytes and mean
+// Formats the bounds in lists of shards. A bound above the native keys is kilobytes long and means
 // nothing to a user, so a list names the keyspace instead (ADR 0060).
 
 import type { Shard } from '../../../lib/api/admin/cluster.ts';
@@ -13,9 +13,9 @@ import { bytesToJson } from '../../../lib/wire/byte-json.ts';
 import { checkBound } from '../limits.ts';
 import { decodeScanToken, encodeScanToken } from './scan-routes.ts';
 
-/** Empty bounds would tell a program that knows no keyspaces that the shard holds every key. */
+/** An empty range. To a client that is unaware of keyspaces, empty bounds would mean all keys. */
 const NO_KEYS = bytesToJson({ start: Uint8Array.of(0xff), end: Uint8Array.of(0xff) });
-/** No scan token has a dot. */
+/** The prefix of a page token that names a keyspace. No scan token contains a dot. */
 const KEYSPACE_TOKEN = 'k.';
 
 /** `keyspace` is empty for the last shard, from which later keyspaces are split. */

@@ -63,7 +63,7 @@ const SERVER_SENT_EVENTS: Format = {
   error: (json) => `event: error\ndata: ${json}\n\n`,
 };
 
-/** A later request can succeed. That includes the 503 of a cluster that is closed for a restore. */
+/** Statuses after which a retry can succeed, including the 503 of a cluster under restore. */
 const TRANSIENT_STATUSES = [429, 503, 504];
 
 export function watchRoutes(options: {

@@ -165,7 +165,7 @@ export class NodeTls implements PeerSecurity {
     }
   }
 
-  /** The ports and the wire close the connections. */
+  /** Does not close the connections: the ports and the wire do that. */
   close(): void {
     this.#peers.close();
     this.#options.store.close();
@@ -181,7 +181,7 @@ export class NodeTls implements PeerSecurity {
         else if (this.#options.mode === 'prefer') decide(protocol, this.#counted(socket));
         else {
           this.#failures.report(socket.remoteAddress, { reason: 'plaintext', text: TLS_REQUIRED });
-          // Until then the port keeps the connection as undecided, and closes it at shutdown.
+          // Until the socket closes, the port tracks it as undecided, so a shutdown closes it.
           socket.once('close', () => decide('none', socket));
           const onAuthorization = (header: string): string | undefined =>
             this.#options.onPlaintextCredentials?.(socket, header);

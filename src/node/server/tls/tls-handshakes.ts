@@ -27,7 +27,7 @@ interface Pending {
 export class TlsHandshakes {
   readonly #options: TlsHandshakesOptions;
   readonly #server: Server;
-  /** By `endpointsOf`, oldest first. */
+  /** The handshakes in progress, keyed by `endpointsOf`, oldest first. */
   readonly #pending = new Map<string, Pending>();
   #credentials: Credentials | undefined;
 

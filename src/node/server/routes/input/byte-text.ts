@@ -38,9 +38,7 @@ function checkedEncoding(encoding: string, what: string): Encoding {
   throw invalid(`${what} is ${JSON.stringify(encoding)}, expected text or base64`);
 }
 
-/**
- * Checks the round trip, because Node skips invalid characters and would decode the wrong bytes.
- */
+/** Checks the round trip, because Node skips invalid characters and decodes the wrong bytes. */
 function fromBase64(text: string, name: string): Uint8Array {
   const bytes = Buffer.from(text, 'base64');
   if (bytes.toString('base64') === text) return bytes;

@@ -58,7 +58,7 @@ export function checkWriteHeaders(route: Route, headers: Headers): void {
   if (other !== undefined) throw unsupported(other, 'see /v1/openapi.yaml for the parameters');
 }
 
-/** The body may be anything, so one that is not a JSON object is read as a form. */
+/** Rejects restrictions in an admin request's body. A non-JSON-object body is read as a form. */
 export function checkAdminBody(body: Uint8Array): void {
   rejectIgnoredRestrictions(fieldsOf(body), ADMIN_WRITE);
 }

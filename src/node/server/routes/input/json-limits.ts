@@ -13,7 +13,7 @@ export interface JsonLimits {
   readonly elementsMax?: number;
 }
 
-/** List items and object fields at any depth. */
+/** The default limit on list items and object fields, at any depth. */
 const ELEMENTS_MAX = 65_536;
 
 const QUOTE = 0x22;
@@ -23,7 +23,7 @@ const LIST_START = 0x5b;
 const LIST_END = 0x5d;
 const OBJECT_START = 0x7b;
 const OBJECT_END = 0x7d;
-/** Directly inside a field of the body. */
+/** The nesting depth directly inside a top-level field of the body. */
 const FIELD_DEPTH = 2;
 
 /** Returns the text to parse. Throws INVALID_ARGUMENT at the first element past the limit. */
@@ -62,7 +62,7 @@ export function limitJson(text: string, limits: JsonLimits): string {
   return text;
 }
 
-/** Returns the length of the text if the string is unterminated. */
+/** Returns the index of the closing quote, or the text's length if the string is unterminated. */
 export function closingQuote(text: string, opening: number): number {
   for (let at = text.indexOf('"', opening + 1); at !== -1; at = text.indexOf('"', at + 1)) {
     let backslashes = 0;

@@ -59,9 +59,7 @@ export function readMismatch(headers: Headers, version: number): string | undefi
   return `If-Match does not match the current version ${tag}`;
 }
 
-/**
- * True if the client already has this version, so the response is 304. GET uses weak comparison.
- */
+/** True if the client has this version, so the response is 304. GET uses weak comparison. */
 export function isNotModified(headers: Headers, version: number): boolean {
   const ifNoneMatch = headerOf(headers, 'if-none-match');
   if (ifNoneMatch === undefined) return false;

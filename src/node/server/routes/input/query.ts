@@ -92,7 +92,7 @@ export class Query {
     return text === undefined ? undefined : parseInteger(text, `Parameter ${name}`);
   }
 
-  /** Milliseconds, from `30s`. A bare number is rejected, because it may be meant as seconds. */
+  /** Parses `30s` and the like to milliseconds. Rejects a bare number, which may mean seconds. */
   duration(name: string): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
