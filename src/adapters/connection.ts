@@ -1,4 +1,4 @@
-// An adapter's way to the cluster: a client that the application lends it, or one of its own.
+// An adapter's connection to the cluster: the application's client, or one that the adapter opens.
 
 import { type Client, type ClientOptions, connect, MatrixError } from '../client/connect.ts';
 import { invalid } from '../lib/kernel/errors.ts';

@@ -8,7 +8,7 @@ import { concatBytes, utf8 } from '../lib/kernel/bytes.ts';
 
 /** UTF-8 never contains this byte, so no plain key equals a hashed one. */
 const HASH_MARK = 0xff;
-/** The line stays empty for a longer key, which would take the room of the value. */
+/** A longer key is not stored in the value's first line, to leave room for the value itself. */
 const LISTED_KEY_LENGTH_MAX = 65_536;
 
 export function encodeKey({ prefix, key }: { prefix: string; key: string }): Uint8Array {

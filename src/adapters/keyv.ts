@@ -35,7 +35,7 @@ export class KeyvMatrix extends EventEmitter {
   readonly #connection: Connection;
   readonly #prefix: string;
   #namespace: string | undefined;
-  /** The value of `#forwarders` with one Keyv. The application may have added some before it. */
+  /** `#forwarders` while one Keyv uses the store, including the application's earlier listeners. */
   #forwardersMax: number | undefined;
   /** Whether the last written key started with the namespace, as Keyv 5's do by default. */
   #hasNamespaceInKeys = false;
@@ -51,16 +51,16 @@ export class KeyvMatrix extends EventEmitter {
     this.#prefix = prefix;
   }
 
-  /** Keyv assigns it. Keyv 6 does that only if the property exists. */
+  /** Keyv assigns the namespace. Keyv 6 does so only if this property exists. */
   get namespace(): string | undefined {
-    // Keyv 6 reads it just before it adds its listener, and may never assign it.
+    // Keyv 6 calls this getter just before it adds its listener, and may never call the setter.
     this.#forwardersMax ??= this.#forwarders + 1;
     return this.#namespace;
   }
 
   /**
    * Rejects the namespace of a second Keyv, because a call does not say which Keyv made it. Keyv's
-   * compliance suite needs one exception: a store whose keys have shown that they do say it.
+   * compliance suite needs one exception: keys that start with their namespace identify the Keyv.
    */
   set namespace(namespace: string | undefined) {
     this.#forwardersMax ??= Math.max(1, this.#forwarders);
@@ -109,7 +109,7 @@ export class KeyvMatrix extends EventEmitter {
       return true;
     } catch (error) {
       if (MatrixError.from(error).code !== 'TOO_LARGE' || !HTTP_CACHE_KEY.test(key)) throw error;
-      // An error would fail all of got's requests in flight. The previous response is outdated.
+      // Throwing would fail all of got's requests in flight. Delete the outdated response instead.
       await client.delete(stored);
       return false;
     }
@@ -149,7 +149,7 @@ export class KeyvMatrix extends EventEmitter {
     await client.deleteRange({ prefix });
   }
 
-  /** Keyv 5 reads this once, so the function knows whether another Keyv has come since. */
+  /** Keyv 5 reads this getter once, so the function can detect that another Keyv was added. */
   get iterator(): <Value = string>() => Entries<Awaited<Value>> {
     const earlierCount = this.#earlier.length;
     return () => this.#entries(earlierCount);
@@ -160,12 +160,12 @@ export class KeyvMatrix extends EventEmitter {
     await this.#connection.close();
   }
 
-  /** Counts the listeners that emit an error again. One is the only trace that each Keyv leaves. */
+  /** Counts the listeners that re-emit errors. Each Keyv adds one, and leaves no other trace. */
   get #forwarders(): number {
     return this.listeners('error').filter((listener) => String(listener).includes('.emit(')).length;
   }
 
-  /** Read it before any `await`, because the namespace may change. */
+  /** Callers must read this before any `await`, because the namespace may change. */
   get #keyPrefix(): string {
     return keyPrefix({ prefix: this.#prefix, name: this.#namespace ?? '' });
   }

@@ -38,9 +38,9 @@ export class LevelIterator<Database> extends AbstractIterator<Database, Uint8Arr
   readonly #view: Promise<View> | undefined;
   /** The part of the range to scan. Undefined after a seek outside of the range. */
   #rest: KeyRange | undefined;
-  /** Starts at the first read after a seek, and holds nothing that must be closed. */
+  /** The current scan. The first read after a seek starts it, and it needs no closing. */
   #items: AsyncIterator<Entry> | undefined;
-  /** A failed scan is finished, which a later read must not mistake for the end of the range. */
+  /** Rethrown by later reads, which would otherwise mistake a failed scan for the range's end. */
   #failure: unknown;
   /** The number of entries that the first read has asked for. */
   #firstReadSize = 0;
@@ -89,7 +89,7 @@ export class LevelIterator<Database> extends AbstractIterator<Database, Uint8Arr
     const rest = { ...this.#range, ...(options.reverse ? { end: keyAfter(key) } : { start: key }) };
     this.#rest = rangeContains(this.#range, key) ? rest : undefined;
     this.#items = undefined;
-    // A partial view is read again only if its entries could not be decoded.
+    // A partial view ends at the limit. A seek can follow only if its entries failed to decode.
     this.#failure = this.#isViewPartial
       ? new MatrixError('SNAPSHOT_GONE', 'The iterator has read up to its limit')
       : undefined;
@@ -99,7 +99,7 @@ export class LevelIterator<Database> extends AbstractIterator<Database, Uint8Arr
     if (this.#source.snapshot === undefined) await closeView(this.#view);
   }
 
-  /** A seek can reach the whole range, unless a waiting read is about to use up the limit. */
+  /** Covers the whole range for later seeks, unless a pending read will use up the limit. */
   async #openView(): Promise<View> {
     const { client } = this.#source;
     const scan = this.#scanOf(this.#range);

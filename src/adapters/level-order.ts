@@ -1,12 +1,12 @@
-// Level takes a snapshot synchronously, but the cluster needs a round trip. A database hides the
-// difference by starting each write only after its earlier reads have their point in time.
+// Level takes a snapshot synchronously, but the cluster needs a round trip. The adapter hides the
+// difference by delaying each write until all earlier reads have fixed their point in time.
 
-/** Reads wait for nothing, and their timeouts bound the wait of a write. */
+/** Makes writes wait for earlier reads. Reads never wait, and their timeouts bound the delay. */
 export class CallOrder {
   #reads: Promise<void> = Promise.resolve();
   #writes: Promise<void> = Promise.resolve();
 
-  /** Also marks a failure as handled, because the program may never use an iterator. */
+  /** Tracks a read, and marks its failure as handled, because an iterator may never be used. */
   read<Result>(reading: Promise<Result>): Promise<Result> {
     this.#reads = settled([this.#reads, reading]);
     return reading;

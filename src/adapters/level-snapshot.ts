@@ -8,7 +8,7 @@ import { type KeyRange, rangeContains, toMapKey } from '../lib/kernel/bytes.ts';
 
 export type Entry = Pick<Item, 'key' | 'value'>;
 
-/** The caller owns the bytes that it reads. */
+/** A range at one point in time. The caller owns the bytes that it reads. */
 export interface View {
   getMany(keys: readonly Uint8Array[]): Promise<readonly (Entry | undefined)[]>;
   scan(scan: ScanRequest): AsyncIterableIterator<Entry>;
@@ -53,7 +53,7 @@ export async function openView(
 }
 
 export async function closeView(opening: Promise<View> | undefined): Promise<void> {
-  // The reads report a failure to open.
+  // Ignore a failure to open the view, because the reads report it.
   const view = await opening?.catch(() => undefined);
   await view?.close();
 }

@@ -202,7 +202,7 @@ export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buf
     return this.#order === undefined ? start() : this.#order.write(start);
   }
 
-  /** The caller may reuse its buffer while a write is delayed. */
+  /** Copies the value if the write may be delayed, because the caller may reuse its buffer. */
   #keep(value: Buffer): Buffer {
     return this.#order === undefined ? value : Buffer.from(value);
   }

@@ -25,7 +25,7 @@ export interface GlobalOptions {
   readonly tlsDir?: string;
   readonly tokenFile?: string;
   readonly output: 'table' | 'json';
-  /** Milliseconds. */
+  /** The request timeout in milliseconds. */
   readonly timeout: number;
 }
 
@@ -121,7 +121,7 @@ async function localTlsDirectoryFor(endpoints: readonly string[]): Promise<strin
   return clientDirectoryOf(DEFAULT_DIRECTORY, (await readCluster(DEFAULT_DIRECTORY)) ?? {});
 }
 
-/** Only warns, because a node without authentication needs no certificate. */
+/** Only warns of an unusable certificate, because a node without authentication needs none. */
 async function usableKeyPair(
   directory: string,
   { terminal }: CommandContext,
@@ -145,7 +145,6 @@ export async function apiOf(options: GlobalOptions, context: CommandContext): Pr
   return new Api(await callerOf(options, context));
 }
 
-/** Prints one JSON document on standard output. */
 export function printJson(terminal: Terminal, value: unknown): void {
   terminal.out(`${JSON.stringify(value, undefined, 2)}\n`);
 }

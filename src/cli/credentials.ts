@@ -12,7 +12,7 @@ import { CliError, usageError } from './exit-codes.ts';
 import { textOf } from './file-text.ts';
 import type { Environment } from './output/terminal.ts';
 
-/** Returns the current version, because `mkv verify` can outlive any of these files. */
+/** Returns a credential's current value, because its file may change during `mkv verify`. */
 export type Current<Value> = () => Promise<Value>;
 
 /** Room for the longest token in UTF-16, and for whitespace. */

@@ -10,7 +10,7 @@ import type { DatabaseSync } from 'node:sqlite';
 import { ignoring } from '../lib/kernel/error-text.ts';
 
 const SQLITE_BUSY = 5;
-/** An attempt fails only if another process releases the lock at the same moment. */
+/** The lock is tried again only if another process released it during the attempt. */
 const TRIES_MAX = 10;
 
 type Sqlite = typeof import('node:sqlite');
@@ -28,7 +28,7 @@ export async function tryLockFile(path: string): Promise<FileLock | undefined> {
   const sqlite = await loadSqlite();
   if (sqlite === undefined) return { release: async () => {} };
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
-    // It never opens an existing file, because closing that would release this process's lock.
+    // `wx` never opens an existing file. Closing that would release this process's lock on it.
     await writeFile(path, '', { flag: 'wx' }).catch(ignoring('EEXIST'));
     const before = await inodeOf(path);
     const database = lock(path, sqlite);

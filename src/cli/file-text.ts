@@ -37,7 +37,7 @@ export function textOf(bytes: Uint8Array): string {
   return text.push(bytes) + text.finish();
 }
 
-/** Takes at least the first two bytes. Throws an error with a user-facing message. */
+/** Detects the encoding from the first two bytes. Throws an error with a user-facing message. */
 export function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   if (first === 0xfe && second === 0xff) return 'utf-16be';

@@ -15,7 +15,7 @@ export interface Keys {
 export interface StoredKey extends Omit<Item, 'name' | 'text'> {
   readonly createRevision?: number;
   readonly modRevision?: number;
-  /** In hex, as etcdctl takes it. */
+  /** The lease id in hex, as etcdctl takes it. */
   readonly leaseId?: string;
 }
 

@@ -2,9 +2,9 @@
 
 const FLAGS = {
   /**
-   * The size of a young-generation semi-space, in MiB. If it is small, the GC copies the in-flight
-   * objects of a busy node repeatedly: 16 MiB gives 5% more throughput. A busy node uses three
-   * times this amount of memory.
+   * The size of a young-generation semi-space, in MiB. A small one makes the GC copy a busy node's
+   * in-flight objects repeatedly. 16 MiB would give 5% more throughput, but a busy node uses three
+   * times this size in memory.
    */
   'max-semi-space-size': 8,
   /**

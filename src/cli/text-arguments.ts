@@ -8,9 +8,7 @@ import type { Environment } from './output/terminal.ts';
 
 const UNREADABLE = '\ufffd';
 
-/**
- * Rejects an argument that contains U+FFFD, unless `isOriginal` confirms that the user typed it.
- */
+/** Rejects an argument with U+FFFD, unless `isOriginal` confirms that the user typed it. */
 export function requireText(argv: readonly string[], isOriginal: () => boolean): void {
   const unreadable = argv.find((argument) => argument.includes(UNREADABLE));
   if (unreadable === undefined || isOriginal()) return;

@@ -45,12 +45,10 @@ const BATCH_WRITE_OVERHEAD_BYTES = 64;
 export class Calls {
   readonly #context: CallContext;
   readonly #session: WriteSession;
-  /**
-   * Provides backpressure: a program can start a million writes without overloading either side.
-   */
+  /** Limits the calls in flight, so that a million concurrent writes overload neither side. */
   readonly #slots: DeadlineQueue;
   readonly #tasks = new Set<Task>();
-  /** Only timers of the same length can be shared, and those of polls are longer. */
+  /** Tasks have their own timers: polls wait longer, and only equal delays can share a timer. */
   readonly #taskTimers: SharedTimers;
   #closing: Promise<void> | undefined;
   #onIdle: (() => void) | undefined;
@@ -166,7 +164,7 @@ function closedError(): MatrixError {
   return new MatrixError('UNAVAILABLE', 'The client is closed', { retry: 'no' });
 }
 
-/** Nodes enforce their own, smaller limits. A call above this one would break each connection. */
+/** Rejects a call that would break any connection. Nodes enforce their own, smaller limits. */
 function checkFitsInFrame(request: TypedRequest<unknown>): void {
   const writes = request.case === 'batch' ? (request.value.writes?.length ?? 0) : 0;
   const callBytes = request.bytes + CALL_OVERHEAD_BYTES + writes * BATCH_WRITE_OVERHEAD_BYTES;
@@ -231,7 +229,7 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     }
   }
 
-  /** Fails over immediately, except after OVERLOADED: the other nodes are probably busy too. */
+  /** Returns true to back off instead of failing over: after OVERLOADED, others may be busy too. */
   learn({ code }: MatrixError, { address }: NodeStream): boolean {
     // The credentials were at fault and have been replaced, so the same node may be tried again.
     if (code === 'UNAUTHENTICATED') return false;
@@ -260,7 +258,7 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
     if (!hasNews) this.#tried = NO_NODES;
   }
 
-  /** No node can be dialed before the first credentials are loaded, so waiting would not help. */
+  /** Awaits `change`, but fails if the first credentials cannot be loaded: dialing needs them. */
   async #unlessLoadFails(change: Promise<boolean>): Promise<boolean> {
     const { credentials } = this.#context;
     if (credentials === undefined || credentials.current !== undefined) return change;

@@ -154,8 +154,8 @@ export interface ScanOptions extends CallOptions, ScanFields {
 
 export interface GetManyOptions extends CallOptions {
   /**
-   * By default, a call beyond 16,384 keys or 4 MiB, or below cluster version 13, reads each key at
-   * its own point in time. With true it rejects instead, and with false it always does so.
+   * With true, a call beyond 16,384 keys or 4 MiB, or below cluster version 13, rejects. If unset,
+   * such a call reads each key at its own point in time. With false, every call does so.
    */
   readonly atomic?: boolean;
 }
@@ -265,7 +265,7 @@ export class Client implements AsyncDisposable {
     return promised(() => {
       checkOptions(WRITE_CALLS.compareAndSet, [options, ...surplus]);
       const { version, value } = change;
-      // `{ ...item, value }` has the TTL that the key had.
+      // `{ ...item, value }` carries the item's remaining `ttlMs`, which is not meant as an option.
       checkFields('key' in change ? { ...change, ttlMs: undefined } : change, WRITE_CALLS.change);
       const onlyIf: Precondition =
         version === 0 ? { type: 'absent' } : { type: 'version', version };

@@ -1,7 +1,7 @@
 // The client's token and certificate. Both expire, so the application may supply them through
 // functions. Those are called again for each new connection, periodically while the client is in
 // use, and when a node rejects their result. Only the first connection and rejected calls wait for
-// them, and if they fail, the previous credentials stay in use. Without any, the calls fail.
+// them. If they fail, the previous credentials stay in use, and calls fail if there are none.
 
 import type { Clock } from '../lib/kernel/clock.ts';
 import type { KeyPair } from '../lib/tls/pem.ts';
@@ -46,7 +46,7 @@ export class CredentialCache {
     return Promise.resolve(this.#current);
   }
 
-  /** Called for each frame. A timer would keep the process of an idle client alive. */
+  /** Runs for each frame, because a reload timer would keep an idle client's process alive. */
   reloadIfDue(): void {
     const { clock, limits } = this.#options;
     if (clock.now() - this.#loadStartedAt >= limits.credentialsReloadMs) this.#reloadInBackground();

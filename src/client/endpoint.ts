@@ -9,9 +9,7 @@ const DEFAULT_PORTS: ReadonlyMap<string, number> = new Map([
   ['https:', 443],
 ]);
 
-/**
- * Throws INVALID_ARGUMENT unless given an array of addresses. JavaScript callers can pass anything.
- */
+/** Throws INVALID_ARGUMENT unless given an array of addresses. JavaScript can pass anything. */
 export function toAddresses(endpoints: readonly string[]): string[] {
   if (Array.isArray(endpoints) && endpoints.every((text) => typeof text === 'string')) {
     return endpoints.map(toAddress);

@@ -10,7 +10,7 @@ interface HeartbeatOptions {
   readonly ping: () => void;
 }
 
-/** Counting intervals instead of time keeps a pause of this process from blaming the node. */
+/** Counts timer intervals, not elapsed time, so a pause of this process is not a dead node. */
 const SILENT_INTERVALS_MAX = 3;
 
 export class Heartbeat {

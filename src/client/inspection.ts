@@ -13,7 +13,7 @@ import type { Lease, LeasePorts } from './lease.ts';
 import { atKey, type TypedRequest, unexpected } from './requests.ts';
 
 export interface ListLeasesOptions extends CallOptions {
-  /** Selects the leases whose names start with it. */
+  /** Lists only the leases whose names start with this prefix. */
   readonly prefix?: Bytes;
   /** The maximum number of leases to return. Default: no limit. */
   readonly limit?: number;
@@ -21,7 +21,7 @@ export interface ListLeasesOptions extends CallOptions {
 
 export interface LeaseStatus {
   readonly id: string;
-  /** Decoded as UTF-8, like the name of an item. */
+  /** The name decoded as UTF-8. */
   readonly name: string;
   readonly nameBytes: Uint8Array;
   /** The TTL of the grant. */
@@ -36,7 +36,7 @@ export interface LeaseDetails extends LeaseStatus {
 }
 
 export interface LockWaiter {
-  /** Of a waiter's value, only the first 256 bytes. */
+  /** The `value` option of the lock call. A waiter's value is truncated to 256 bytes. */
   readonly value: Uint8Array;
   /** The value decoded as UTF-8. */
   readonly text: string;
@@ -51,7 +51,7 @@ export interface LockHolder extends LockWaiter {
 export interface LockStatus {
   /** Undefined if the lock is free. */
   readonly holder: LockHolder | undefined;
-  /** In order, and at most 1,000. Of the calls of one client, only the first ones appear. */
+  /** Up to 1,000 waiters in order. If one client has several, only its first ones appear. */
   readonly waiters: readonly LockWaiter[];
   readonly hasMoreWaiters: boolean;
 }

@@ -115,7 +115,7 @@ export interface Check {
 export interface IncrementFields {
   /** May be negative or 0. Default: 1. */
   readonly by?: number | bigint | undefined;
-  /** For a key that the increment creates. An existing key keeps its TTL or lease. */
+  /** The TTL of a key that the increment creates. An existing key keeps its TTL or lease. */
   readonly ttlMs?: number | undefined;
 }
 
@@ -145,7 +145,7 @@ export function toValueBytes(bytes: Bytes): Uint8Array {
   throw invalid(`${describe(bytes)} is not a valid key or value: use a string or a Uint8Array`);
 }
 
-/** Like `toValueBytes`, for keys and names, which UTF-8 would merge if they had lone surrogates. */
+/** Like `toValueBytes`, but rejects lone surrogates: distinct keys would encode identically. */
 export function toBytes(key: Bytes): Uint8Array {
   if (typeof key !== 'string' || key.isWellFormed()) return toValueBytes(key);
   throw invalid(
@@ -253,9 +253,7 @@ export function toLeaseId(lease: { readonly id: string } | string): LeaseId {
   throw invalid(`${describe(lease)} is not a valid lease: use the result of grant(), or its id`);
 }
 
-/**
- * Throws INVALID_ARGUMENT for an invalid condition, which must not make the write unconditional.
- */
+/** Throws INVALID_ARGUMENT for an invalid condition, instead of writing unconditionally. */
 function toPrecondition(condition: Precondition): Precondition {
   const type = condition?.type;
   const isValid =
@@ -267,7 +265,7 @@ function toPrecondition(condition: Precondition): Precondition {
   throw invalid(`${describe(condition)} is not a valid condition: ${remedy}`);
 }
 
-/** Every field of a condition restricts the write, unless it came with an item or a result. */
+/** Whether a field would be silently ignored. The fields of an item or a result are allowed. */
 function hasIgnoredField(condition: Precondition): boolean {
   if (isPassedBack(condition)) return false;
   return Object.entries(condition).some(([name, value]) => {

@@ -47,16 +47,16 @@ export interface LeasePorts {
   readonly send: <Value>(typed: TypedRequest<Value>, options: CallOptions) => Promise<Value>;
 }
 
-/** The rest of the TTL allows for a late timer and for a clock that runs slow. */
+/** The share of the TTL that the holder trusts. The rest covers late timers and a slow clock. */
 const TRUSTED_SHARE = 0.98;
 const RENEWALS_PER_TTL = 3;
-/** A renewal leaves a frozen node in time to succeed on another one, even with a short TTL. */
+/** Bounds a renewal attempt, so that it fails over from a frozen node within a short TTL. */
 const ATTEMPTS_PER_TTL = 4;
 
 /** @internal */
 export class Leases {
   readonly #ports: LeasePorts;
-  /** By id, so that `renew` and `revoke` of an id also affect the lease's signal. */
+  /** This client's leases by id, so that `renew` and `revoke` of an id affect their signals. */
   readonly #held = new Map<string, HeldLease>();
 
   constructor(ports: LeasePorts) {
@@ -72,7 +72,7 @@ export class Leases {
     for (;;) {
       const sentAt = clock.now();
       const id = await this.#send(request, { ...options, timeoutMs: deadline - sentAt });
-      // A slow grant leaves too little time for a renewal. Its empty lease is about to expire.
+      // A slow grant leaves too little time to renew, so grant again. The unused lease expires.
       if (sentAt + ttlMs - clock.now() < ttlMs / RENEWALS_PER_TTL) continue;
       const lease = this.#hold({ id, ttlMs, sentAt });
       if (options.keepAlive !== false) void lease.keepAlive();
@@ -125,7 +125,7 @@ export class Leases {
     return lease;
   }
 
-  /** These calls have no session and are retried like reads, but they do have an effect. */
+  /** Lease calls have no session and are retried like reads, but a failed one may have applied. */
   async #send<Value>(typed: TypedRequest<Value>, options: CallOptions): Promise<Value> {
     const response = this.#ports.send(typed, options);
     try {

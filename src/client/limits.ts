@@ -43,9 +43,9 @@ export interface ClientLimits {
   readonly sessionSpan: number;
   /** The number of keys in one page of a scan. */
   readonly scanPage: number;
-  /** How long a node keeps the poll of a watch without a change. Nodes allow up to a minute. */
+  /** How long a node keeps a watch's poll open while nothing changes. Nodes allow a minute. */
   readonly pollWaitMs: number;
-  /** While polls are parked, a node is pinged after one silent interval, and left after three. */
+  /** While polls wait, the client pings after one silent interval and fails over after three. */
   readonly heartbeatMs: number;
   /** The limit on watches that are being established. Further ones wait in a queue. */
   readonly watchesStarting: number;

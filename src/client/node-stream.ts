@@ -179,7 +179,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     });
   }
 
-  /** Sends the open calls elsewhere too, and closes when none of them waits for a late response. */
+  /** Lets open calls retry elsewhere, and closes once none of them waits for a late response. */
   drain(): void {
     this.#calls.drain(() => this.destroy());
   }
@@ -258,7 +258,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     return link;
   }
 
-  /** If the queue is full, the poll ends by itself after its wait. */
+  /** Tells the node to drop a poll. If the queue is full, the poll times out there instead. */
   #cancelPoll(id: number): void {
     if (!this.#polls.delete(id)) return;
     const request = { case: 'cancelPoll', value: { id } } as const;

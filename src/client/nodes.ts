@@ -27,7 +27,6 @@ export interface NodesOptions {
 interface Absence {
   readonly until: number;
   readonly failures: number;
-  /** The error message of the connection. */
   readonly reason: string;
 }
 
@@ -119,9 +118,7 @@ export class Nodes {
     return others.length === 0 ? last : `${last} (other nodes: ${others.join(', ')})`;
   }
 
-  /**
-   * Moves a node that timed out to the end of the order. Its stream may still deliver responses.
-   */
+  /** Moves a failed node to the end of the order. If it only timed out, it may still respond. */
   suspect(address: string): void {
     this.#places.forget(address);
     if (!this.#addresses.includes(address)) return;
@@ -213,7 +210,7 @@ export class Nodes {
     this.#streams.set(address, spare);
     if (old === undefined) this.#spares.delete(address);
     else this.#spares.set(address, old);
-    // It may only be slow: gRPC and older nodes report no progress.
+    // Drain the old stream, because it may only be slow: gRPC and older nodes report no progress.
     old?.drain();
   }
 
@@ -233,7 +230,7 @@ export class Nodes {
       this.#spares.delete(address);
       return;
     }
-    // `reconnect` has replaced it.
+    // Ignore a stream that `reconnect` has already replaced.
     if (this.#streams.get(address) !== stream) return;
     this.#streams.delete(address);
     this.#lastLoss = error;

@@ -20,7 +20,7 @@ import { checkOfPage } from '../lib/wire/range-digest.ts';
 import { Item } from './item.ts';
 import { type Read, readItems, readPage, toItem } from './reads.ts';
 
-/** The result of one consistent read, on which the next attempt runs. */
+/** A consistent read of the previous attempt's keys, which serves the next attempt's reads. */
 export interface View {
   readonly request: ReadRequest;
   readonly result: ReadResult;
@@ -35,7 +35,7 @@ export interface ReadSetOptions {
 
 interface Scanned {
   readonly scan: ScanRequest;
-  /** Only those that the function has reached. */
+  /** The items that the transaction's function has iterated over, not all that were fetched. */
   readonly items: ScanItem[];
   isExhausted: boolean;
 }
@@ -74,7 +74,7 @@ export class ReadSet {
     return item;
   }
 
-  /** The limit only sizes the pages: the caller stops when it has enough. */
+  /** `scan.limit` only sizes the pages: the caller stops when it has enough. */
   async *scan(scan: ScanRequest): AsyncGenerator<Item> {
     if (isEmptyRange(scan)) return;
     const scanned: Scanned = { scan, items: [], isExhausted: false };
@@ -112,7 +112,7 @@ export class ReadSet {
     });
   }
 
-  /** Reads everything again. */
+  /** Builds one request that reads all recorded keys and ranges again. */
   request(): ReadRequest {
     const ranges = Array.from(this.#scans, ({ scan, items, isExhausted }) => ({
       ...scan,
@@ -121,7 +121,7 @@ export class ReadSet {
     return { keys: this.#versions.map(({ key }) => key), ranges };
   }
 
-  /** Takes the result of `request`. Throws TOO_LARGE if it was cut off too early to tell. */
+  /** Whether the result of `request()` is unchanged. Throws TOO_LARGE if too truncated to tell. */
   matches({ values, pages }: ReadResult): boolean {
     const scans = [...this.#scans];
     return (
@@ -145,7 +145,7 @@ export class ReadSet {
       : readItems(this.#read, [key]).then(([item]) => item);
   }
 
-  /** If the view is held, so are the keys that it lacks. */
+  /** If the view holds its keys against younger writes, further reads hold their keys too. */
   readonly #read: Read = (request) => {
     const keepHolds = this.#options.view?.result.startedAt !== undefined;
     return this.#options.read({ ...request, keepHolds });
@@ -169,7 +169,7 @@ export class ReadSet {
     return longest;
   }
 
-  /** Takes the next item, or undefined at the end of the range. */
+  /** Records the next item of a scan. `item` is undefined at the end of the range. */
   #record(scanned: Scanned, item: ScanItem | undefined): void {
     const hasRoom = this.#scans.has(scanned) || this.#scans.size < READ_RANGES_MAX;
     if (!hasRoom || (item !== undefined && this.#scannedKeys >= READ_KEYS_MAX))

@@ -16,7 +16,7 @@ import { type TypedRequest, unexpected } from './requests.ts';
 /** Sends a read with the caller's options. */
 export type Read = (request: ReadRequest) => Promise<ReadResult>;
 
-/** The tag and length of a key. */
+/** The bytes that protobuf adds to each key for its tag and length. */
 const KEY_OVERHEAD_BYTES = 8;
 
 export function readRequest(request: ReadRequest): TypedRequest<ReadResult> {

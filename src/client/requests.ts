@@ -48,7 +48,7 @@ interface RequestOf<Name extends Case, Value> {
   readonly key: Uint8Array;
   /** The approximate size of the keys and values. */
   readonly bytes: number;
-  /** As in `WriteSession.begin`. */
+  /** The write's weight in its session; see `WriteSession.begin`. */
   readonly weight?: number;
   readonly read: (response: Responses[Name extends keyof Responses ? Name : 'put']) => Value;
 }

@@ -20,11 +20,8 @@ export interface ItemScan {
 export class ItemStream implements AsyncIterableIterator<Item, void, undefined> {
   readonly #items: AsyncGenerator<Item, void, undefined>;
   #page: readonly Item[] = [];
-  /** The index of the next item in the page. */
   #at = 0;
-  /**
-   * The number of pending generator calls. Later calls must queue behind them to keep the order.
-   */
+  /** The number of pending generator calls. Later calls queue behind them to keep the order. */
   #asking = 0;
 
   constructor(pages: AsyncIterable<readonly Item[]>) {
@@ -131,9 +128,7 @@ export async function scanInParallel(options: ParallelScan): Promise<void> {
   for (const worker of ended) if (worker.status === 'rejected') throw worker.reason;
 }
 
-/**
- * Splits the range at the shard boundaries. The parts cover it exactly, even if `places` is stale.
- */
+/** Splits the range at shard boundaries. The parts cover it exactly, even with stale `places`. */
 function cut({ start, end }: KeyRange, places: readonly Place[]): KeyRange[] {
   const isInside = (key: Uint8Array): boolean =>
     compareBytes(key, start) > 0 && endsAfter(end, key);

@@ -6,7 +6,7 @@ import { equalBytes, type KeyRange } from '../lib/kernel/bytes.ts';
 
 interface Poll {
   readonly range: KeyRange;
-  /** Undefined if the poll has failed, which includes that its watch was closed. */
+  /** Resolves with undefined if the poll fails, or if the watch that sent it is closed. */
   readonly result: Promise<WatchResult | undefined>;
 }
 

@@ -27,7 +27,7 @@ import type { Task } from './task.ts';
 export interface Snapshot extends AsyncDisposable {
   get(key: Bytes, options?: CallOptions): Promise<Item | undefined>;
   getMany(keys: readonly Bytes[], options?: CallOptions): Promise<readonly (Item | undefined)[]>;
-  /** A missing bound is that of the snapshot. */
+  /** Iterates over a range. A missing bound defaults to that of the snapshot. */
   scan(options?: Range & ScanFields & CallOptions): AsyncIterableIterator<Item>;
   /** Frees the snapshot. It never rejects, because the nodes also free one that is not renewed. */
   close(): Promise<void>;
@@ -122,7 +122,7 @@ export class OpenReadSnapshot implements Snapshot {
     try {
       await this.#ports.calls.send(this.#request('closeSnapshot'), { timeoutMs: CLOSE_MS });
     } catch {
-      // The snapshot expires.
+      // The nodes free a snapshot that is no longer renewed.
     }
   }
 

@@ -48,7 +48,6 @@ export class Task {
     return this.#controller.signal;
   }
 
-  /** Undefined until the task ends. */
   get reason(): MatrixError | undefined {
     return this.#reason;
   }
@@ -86,7 +85,7 @@ export class Task {
     if (signal.aborted) abort();
   }
 
-  /** The first reason counts. */
+  /** Ends the task and cancels its call. Only the first `end` has an effect. */
   end(reason: MatrixError): void {
     if (this.#reason !== undefined) return;
     this.#reason = reason;

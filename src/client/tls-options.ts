@@ -36,7 +36,7 @@ export function toTrust(options: ClientOptions): Trust | undefined {
   return async (keyPair) => (keyPair === undefined ? anonymous : trustOnly(pem, keyPair));
 }
 
-/** Applications pass their own objects, so only an unmistakable request for TLS is rejected. */
+/** Rejects only an unmistakable request for TLS, because the options may have foreign fields. */
 function rejectMisnamedTls(options: object): void {
   for (const [name, value] of Object.entries(options)) {
     const isEnabled = value === true || (typeof value === 'object' && value !== null);

@@ -106,14 +106,14 @@ function inTime<Value>(
     timer = clock.after(Math.max(0, deadline - clock.now()), () =>
       reject(new MatrixError('TIMEOUT', 'The transaction has not finished in time', { outcome })),
     );
-    // The delay lets an unawaited read from the cache finish, with the writes that follow it.
+    // Wait a tick, so that an unawaited cached read can finish, with the writes that follow it.
     Promise.resolve(work()).then((value) => clock.soon(() => resolve(value)), reject);
   });
   const raced = signal ? unlessAborted(result, signal, () => abortedBy(signal, outcome)) : result;
   return raced.finally(() => timer?.cancel());
 }
 
-/** The calls of all attempts, which share a deadline and an age. */
+/** Sends the calls of all attempts. They share a deadline, and a start time as their priority. */
 class TransactionCalls {
   readonly #ports: TransactionPorts;
   readonly #options: () => CallOptions;
@@ -132,7 +132,7 @@ class TransactionCalls {
     return new ReadSet({ get, read: (request) => this.#read(request), pageItems, view });
   }
 
-  /** Releases the holds on these keys. Undefined if the cluster cannot read the keys at once. */
+  /** Reads at one point in time; undefined if the cluster cannot. By default, releases holds. */
   async view(request: ReadRequest): Promise<View | undefined> {
     try {
       return {
@@ -160,7 +160,7 @@ class TransactionCalls {
     const typed = readRequest({ ...request, startedAt: this.#startedAt });
     const result = await this.#ports.calls.send(typed, this.#options());
     this.#startedAt ??= result.startedAt;
-    // The user may not write one of the keys, so the commit would wait for its own holds.
+    // The user may not write one of the keys. Stop holding, or the commit would wait for the holds.
     if (request.keepHolds === true && result.startedAt === undefined) this.#mayHold = false;
     return result;
   }
@@ -168,7 +168,7 @@ class TransactionCalls {
 
 class Attempt {
   readonly reads: ReadSet;
-  /** The result of the validation, if the attempt had one. */
+  /** The view that this attempt read to validate its reads, if any. The next attempt uses it. */
   newerView: View | undefined;
   readonly #cluster: TransactionCalls;
   readonly #view: View | undefined;
@@ -196,7 +196,7 @@ class Attempt {
       });
     } catch (error) {
       this.#isOver = true;
-      // Reads from different moments can break an invariant that always holds. That is a conflict.
+      // The function may have thrown only because its reads were inconsistent. If so, retry.
       if (await this.#validateReads().catch(() => true)) throw error;
       return undefined;
     }
@@ -263,7 +263,7 @@ class Attempt {
 
   /** Resolves with false if something has changed since it was read. */
   async #commit(): Promise<boolean> {
-    // The writes that follow such a read would be missing.
+    // The function has not awaited a read, so the writes that follow that read would be missing.
     if (this.reads.isReading) {
       throw invalid(
         'The function of a transaction returned during a get or scan: await all its calls',

@@ -20,7 +20,7 @@ export type WatchedRange =
   | { readonly key: Bytes; readonly prefix?: never; readonly start?: never; readonly end?: never };
 
 export interface WatchOptions {
-  /** Continues after the events that this token stands for. The range must be the same. */
+  /** Resumes after the events that this token covers. The range must be the same. */
   readonly token?: string | undefined;
   /** Begins with the keys that exist, as puts with `isInitial`. Ignored with a token. */
   readonly initial?: boolean | undefined;
@@ -66,7 +66,7 @@ export class WatchEvent {
 export interface WatchBatch {
   /** Empty if the batch only reports progress. */
   readonly events: readonly WatchEvent[];
-  /** Stands for all events up to the last one of this batch. */
+  /** A token that resumes the watch after the last event of this batch. */
   readonly token: string;
   /** True while `initial` has not reported all keys yet. */
   readonly isListing: boolean;
@@ -260,7 +260,7 @@ function toWatchedRange(range: WatchedRange): KeyRange {
   return { start: key, end: keyAfter(key) };
 }
 
-/** A node takes an empty token for none, which would skip changes without an error. */
+/** Rejects an empty token too: a node would treat it as none, and silently skip changes. */
 function toToken(token: string | undefined): string | undefined {
   if (token === undefined) return undefined;
   const isText = typeof token === 'string' && token !== '';

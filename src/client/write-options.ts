@@ -1,5 +1,5 @@
-// The options that each writing call applies. It rejects any other restriction, wherever the caller
-// has put it: in the options, in an entry, or in an argument that the call does not have.
+// Lists the options of each write call, and rejects a condition, lifetime or other restriction that
+// the call would silently ignore: in its options, in a batch entry, or in a surplus argument.
 
 import { types } from 'node:util';
 import {
@@ -119,9 +119,9 @@ export const WRITE_CALLS = {
   },
 } as const satisfies Record<string, WriteCall>;
 
-/** Set on the value of an item, to its version. A spread copy of the item keeps that value. */
+/** Tags an item's value with its version, so that even `{ ...item }` is recognized as an item. */
 const ITEM_VERSION = Symbol.for('matrixkv.itemVersion');
-/** The fields of an item that describe the stored key, and ask for nothing. */
+/** An item's fields that describe the stored key. They are not options if it is passed back. */
 const ITEM_FIELDS = ['version', 'ttlMs'];
 
 export function markItemValue(value: Uint8Array, version: number): Uint8Array {
@@ -157,7 +157,7 @@ export function checkSurplus(argument: unknown, call: WriteCall): void {
   checkArgument(argument, { name: call.name, applies: [], rejects });
 }
 
-/** Other stores take the end of a range as the second argument, and other calls their signal. */
+/** Rejects a range end or a signal as a further argument, where other APIs would take them. */
 export function checkRangeSurplus(surplus: readonly unknown[]): void {
   if (isFromIteration(surplus)) return;
   for (const argument of surplus) {

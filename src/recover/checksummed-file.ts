@@ -25,9 +25,9 @@ interface Contents {
 }
 
 const FORMAT = 1;
-/** Older releases must reject such a plan, because they would delete those shards. */
+/** Older releases must reject local restarts, because they would delete those shards. */
 const FORMAT_WITH_LOCAL_RESTARTS = 2;
-/** Older releases must reject such a file, because they would take keyspaces for native shards. */
+/** Older releases must reject keyspaces, because they would treat them as native shards. */
 const FORMAT_WITH_KEYSPACES = 3;
 /** Bytes are encoded as an object with this single field. */
 const BYTES = 'hex';

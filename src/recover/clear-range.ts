@@ -1,5 +1,5 @@
 // Empties a range that the recovery gives to another shard on this disk. Keys have no shard prefix,
-// so that shard would serve what others have left, and their cleanup would later delete its keys.
+// so that shard would serve the keys of old replicas, and their cleanup would later delete its own.
 
 import { type KeyRange, rangeContains, rangesOverlap } from '../lib/kernel/bytes.ts';
 import { CorruptionError } from '../lib/kernel/corruption.ts';
@@ -69,7 +69,7 @@ async function occupantsOf(reader: StateReader, shard: ShardMeta): Promise<Quara
     .filter(({ meta }) => rangesOverlap(meta, shard));
 }
 
-/** Undefined if no record has its range. The node then deletes only keys that no shard holds. */
+/** Undefined if no record gives the replica's range. The node then deletes only unowned keys. */
 function occupant(reader: StateReader, id: ShardId): QuarantinedReplica | undefined {
   const stored = storedReplica(reader, id, '');
   if (stored.replicaId !== NO_ID) return stored;

@@ -45,7 +45,7 @@ function describeProphet(prophet: ProphetPlan | undefined): string {
   return `${source}; new members: ${members.join(', ')}`;
 }
 
-/** Empty unless the access policy may change. A lost revocation makes its token valid again. */
+/** Warns if changes to the access policy may be lost, which would revive revoked tokens. */
 function describePolicy(prophet: ProphetPlan | undefined): readonly string[] {
   if (prophet === undefined || prophet.votersLeft * 2 > prophet.voters) return [];
   const state = new PolicyState();

@@ -31,7 +31,7 @@ export function draftReader({ engine, batch }: Draft): StateReader {
       }
       return [...entries.values()].sort((a, b) => compareBytes(a.key, b.key));
     },
-    // Only a shard that the batch creates is loaded from here, and its state is small.
+    // Only shards that this batch creates are loaded this way, so one page holds their state.
     async *pages(range) {
       yield await this.list(range);
     },

@@ -21,9 +21,7 @@ export interface Group {
   readonly shardId: ShardId;
   /** True if the group can elect a leader, and so needs no recovery. */
   readonly canElect: boolean;
-  /**
-   * The survivor with the most up-to-date log. It has every committed entry that any survivor has.
-   */
+  /** The survivor with the most up-to-date log. It has all committed entries of any survivor. */
   readonly newest: Survivor;
   readonly others: readonly Survivor[];
   /** The newest applied metadata among the survivors. It reflects only committed entries. */
@@ -97,7 +95,7 @@ function assess(shardId: ShardId, context: PlanContext): Group {
   return { shardId, newest, others, applied, canElect, ...counts };
 }
 
-/** Both groups restart, so that the plan alone decides which one gets the range (ADR 0053). */
+/** Both groups of a merge must restart, so that only the plan assigns the range (ADR 0053). */
 function isMerging({ isFrozen, absorbed, settled }: ReplicaReport, applied: ShardMeta): boolean {
   if (isFrozen === true) return true;
   return absorbed !== undefined && settled.epoch.generation > applied.epoch.generation;

@@ -1,6 +1,6 @@
-// Where a plan must end a shard because of keyspaces. A shard's end decides its kind (ADR 0060), so
-// one that spanned `NATIVE_END` could hide native keys. A lost keyspace gets a shard too, which
-// keeps a new one of its name from repeating its revisions. Pure.
+// Pure functions that find the shard boundaries that keyspaces require. A shard's end decides its
+// kind (ADR 0060), so a shard that spanned `NATIVE_END` could hide native keys. A lost keyspace
+// gets a shard too, so that a new keyspace of the same name does not repeat its revisions.
 
 import { compareBytes, endsAfter, type KeyRange, toMapKey } from '../lib/kernel/bytes.ts';
 import { isReserved, NATIVE_END } from '../lib/kernel/native-range.ts';

@@ -1,5 +1,4 @@
-// Finds the keyspaces that will not serve clients after a recovery, so that the plan names them.
-// Pure.
+// A pure function that lists, for the plan, the keyspaces that will not serve after the recovery.
 
 import { keyspaceOf } from '../lib/api/keyspace/keyspace-name.ts';
 import type { ShardId } from '../lib/kernel/ids.ts';
@@ -8,11 +7,11 @@ import type { ShardPlan } from './shard-plan.ts';
 
 /** Each list has names in alphabetical order. */
 export interface KeyspacePlan {
-  /** No replica survived. They get an empty shard, like a deleted keyspace. */
+  /** Keyspaces without a surviving replica. Each gets an empty shard, like a deleted keyspace. */
   readonly lost: readonly string[];
-  /** The survivor was being loaded. It may have missed keys, or the end of the load. */
+  /** The surviving replica was being loaded. It may have missed keys, or the end of the load. */
   readonly loading: readonly string[];
-  /** The survivor was deleted or has missed its creation. */
+  /** The surviving replica holds no keyspace: it applied a deletion, or missed the creation. */
   readonly absent: readonly string[];
 }
 

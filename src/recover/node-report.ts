@@ -35,7 +35,7 @@ export interface ReplicaReport {
   readonly lastVersion?: number;
   /** The backup id, if the shard has finished a restore. */
   readonly restoredFrom?: string;
-  /** The step of a restore that the shard lacks: `begin` if it was never written. */
+  /** The restore step that the shard still needs: `begin` if it was never written. */
   readonly awaiting?: 'begin' | 'finish';
   /** The shard is being merged into another. */
   readonly isFrozen?: true;

@@ -35,7 +35,7 @@ export interface Plan extends ShardPlan {
   readonly firstVersion: number;
   /** The backup id of a restore that any survivor has finished, and that all others finish too. */
   readonly restoredFrom?: string;
-  /** The plan of an older release does not list them. */
+  /** The shards that the plan opens to clients. Absent in the plan of an older release. */
   readonly opened?: readonly OpenedShard[];
   /** Absent for a cluster without keyspaces. */
   readonly keyspaces?: KeyspacePlan;
@@ -102,7 +102,7 @@ export function makePlan(reports: readonly NodeReport[], request: PlanRequest): 
   };
 }
 
-/** A restart can cost another group its quorum, which can reveal further orphaned splits. */
+/** Assesses the groups repeatedly, because a forced restart can reveal more orphaned splits. */
 function groupsOf(
   reports: readonly NodeReport[],
   { copyMark }: PlanRequest,

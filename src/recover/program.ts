@@ -30,9 +30,7 @@ export interface RecoverContext {
   readonly ask: (question: string) => Promise<string | undefined>;
 }
 
-/**
- * The random suffix of a copy's cluster id. `cluster-lineage.ts` expects eight hex digits.
- */
+/** The size of a copy's random cluster id suffix. `cluster-lineage.ts` expects 8 hex digits. */
 const MARK_BYTES = 4;
 
 const HELP = `

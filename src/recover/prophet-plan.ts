@@ -16,9 +16,7 @@ import type { Group } from './groups.ts';
 import type { NodeReport, ProphetReport } from './node-report.ts';
 
 export interface ProphetPlan {
-  /**
-   * Node names in the order of their replica ids, which every node derives from its configuration.
-   */
+  /** Node names in replica id order, which every node also derives from its configuration. */
   readonly members: readonly string[];
   /** The node whose state is used. Undefined if no member survived and the state is rebuilt. */
   readonly from: string | undefined;
@@ -113,7 +111,7 @@ function withShards(
   shards: readonly ShardMeta[],
 ): readonly EngineEntry[] {
   const known = new Map(records.map((record) => [toMapKey(record.key), record]));
-  // The new group consists of the configured members.
+  // Without a stored membership, the new group consists of the configured members.
   known.delete(toMapKey(MEMBERSHIP_KEY));
   for (const shard of shards) {
     const key = shardKey(shard.id);
@@ -122,10 +120,7 @@ function withShards(
   return [...known.values()];
 }
 
-/**
- * A state with only the cluster id. The recovery decision and the stores' heartbeats supply the
- * rest.
- */
+/** A state with only the cluster id. The recovery decision and store heartbeats add the rest. */
 function initialRecords(clusterId: string): readonly EngineEntry[] {
   const records = new Map<string, EngineEntry>();
   const batch: ApplyBatch = {

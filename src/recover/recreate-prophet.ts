@@ -37,7 +37,7 @@ export async function recreateProphet(draft: Draft, plan: Plan, node: string): P
   putApplyState(batch, PROPHET_SHARD, { applied: first, truncated: first });
 }
 
-/** Leaves no tombstone, because its range would cover the keys of all shards. */
+/** Deletes Prophet's log and state. Writes no tombstone, whose range would cover all shards. */
 async function forget({ engine, batch }: Draft): Promise<void> {
   const log = logRange(PROPHET_SHARD, 0, Number.MAX_SAFE_INTEGER);
   for (const range of [log, prophetRange()]) {

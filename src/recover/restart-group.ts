@@ -38,9 +38,7 @@ type GroupRestart = KeyspaceRestart &
   Pick<Restart, 'parts' | 'isLocal'> &
   Pick<Plan, 'epoch' | 'firstVersion' | 'restoredFrom'>;
 
-/**
- * Restarts the replica that `record` describes. Writes only to the batch. Throws CorruptionError.
- */
+/** Restarts the replica of `record`. Writes only to the batch. Throws CorruptionError. */
 export async function restartGroup(
   draft: Draft,
   record: MetaRecord,
@@ -58,7 +56,7 @@ export async function restartGroup(
   if (machine instanceof KvMachine) {
     const { lastVersion } = machine.counters;
     machine.raiseVersion(aboveLostWrites({ lastVersion, floor: firstVersion }));
-    // A watcher may have seen changes that are lost.
+    // Stop the watch history, because a watcher may have seen changes that are now lost.
     machine.history.stop();
     // Every frozen shard restarts, so no merge is under way after the recovery.
     machine.merges.state = undefined;
@@ -86,9 +84,7 @@ export async function restartGroup(
   if (parts.at(-1)?.isKept === false) putTombstone(draft.batch, { replicaId, meta });
 }
 
-/**
- * Applies ordinary splits, and removes each discarded part with its keys like any other replica.
- */
+/** Applies ordinary splits, and removes each discarded part and its keys like any replica. */
 async function cutOff(
   { engine, batch }: Draft,
   { applier, last, turn }: SettledReplica,

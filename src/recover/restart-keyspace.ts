@@ -1,5 +1,5 @@
 // Moves a recovered keyspace past the revisions of its lost writes, and gives it a new id. Only one
-// replica of it remains, so all later ones copy these values.
+// replica remains, so the replicas that are added later copy these values from it.
 
 import { createHash } from 'node:crypto';
 import { aboveLostRevisions, revisionFloorAt } from '../lib/api/kv/version-floor.ts';
@@ -21,14 +21,17 @@ export function restartKeyspace(
   { end, decision, now }: KeyspaceRestart & Pick<KeyRange, 'end'>,
 ): void {
   const floor = revisionFloorAt(now);
-  // The lost entries may have switched to the replacement.
+  // The lost entries may have activated the spare content, so count its revision too.
   const reached = Math.max(machine.state.revision, machine.state.spare?.revision ?? 0);
   const revision = aboveLostRevisions({ revision: reached, floor });
   const hash = createHash('sha256').update(`${decision.clusterId}/${revision}`).update(end);
   machine.recoverAbove({ revision, id: hash.digest().readBigUInt64BE() });
 }
 
-/** A snapshot can hold a part of a command that this log lacks. A higher revision would show it. */
+/**
+ * Deletes spilled records of commands that this log lacks, which a snapshot can bring. A higher
+ * revision would expose them.
+ */
 export async function deleteSpilled(
   { engine, batch }: Draft,
   shardId: ShardId,

@@ -80,7 +80,7 @@ function absorbedBy({ data }: Entry): AbsorbedRange {
   return { start, end: command.key, generation };
 }
 
-/** The replica's own removal is skipped, because it may be the only survivor. */
+/** Whether the entry removes this replica. `settle` skips it: this may be the only survivor. */
 function removes({ kind, data }: Entry, replicaId: ReplicaId): boolean {
   if (kind !== 'conf') return false;
   try {

@@ -32,10 +32,7 @@ export interface Restart {
   readonly shardId: ShardId;
   /** The node whose replica is kept. Survivors without a restart of their own are removed. */
   readonly node: string;
-  /**
-   * The replica's entire range, split at the boundaries of its share. The last part keeps the
-   * shard's id.
-   */
+  /** The replica's range, split at the bounds of its share. The last part keeps the shard id. */
   readonly parts: readonly Part[];
   readonly voters: number;
   readonly votersLeft: number;
@@ -73,8 +70,8 @@ interface PlanContext {
 }
 
 /**
- * Also returns the resulting shards. Otherwise Prophet would have no route for some keys until the
- * leaders of their shards report.
+ * Plans all shards. `living` lists the shards after the recovery, so that Prophet has a route for
+ * every key before their leaders report.
  */
 export function planShards(
   groups: Iterable<Group>,
@@ -116,14 +113,14 @@ export function planShards(
   return { plan: { untouched, restarts, empties }, living };
 }
 
-/** A hole before a narrow shard ends with the last keyspace that is known in it. */
+/** Drops the unused keys between a hole's last known keyspace and the narrow shard after it. */
 function withoutFreeKeys(hole: KeyRange, bounds: readonly Uint8Array[]): readonly KeyRange[] {
   if (mayEndShard(hole.end)) return [hole];
   const end = cutAt(hole, bounds).at(-2)?.end;
   return end === undefined ? [] : [{ ...hole, end }];
 }
 
-/** A survivor that missed a split may have the only copy of the keys that were split off. */
+/** Fills holes from survivors that missed a split, and may have the only copy of its keys. */
 function salvage(
   groups: readonly Group[],
   unclaimed: readonly KeyRange[],
@@ -150,8 +147,8 @@ function salvage(
     return { group, share, isLocal: electable.has(group.shardId) };
   };
   const families = older.map((parent) => [parent, ...pendingChildrenOf(parent)]);
-  // A counter includes writes to other keys, so it only decides between copies of one generation.
-  // A pending child lacks all writes since its split, so it comes after the real replicas.
+  // Rank by generation first, because a version counter also counts writes to other keys. A child
+  // of an unapplied split lacks all later writes, so it ranks after the real replicas.
   const ranked = [...older, ...families.flatMap((family) => family.slice(1))].sort(
     (a, b) => b.newest.replica.settled.epoch.generation - a.newest.replica.settled.epoch.generation,
   );
@@ -162,7 +159,7 @@ function salvage(
       .filter(({ share, isLocal }) => share.length > 0 || !isLocal);
     if (family.some(({ share }) => share.length > 0)) salvaged.push(...family);
   }
-  // The newest survivor restarts anyway, but its child may be wider than that shard is elsewhere.
+  // A child of the newest survivor may cover more keys than the same shard does on other nodes.
   const children = groups
     .filter(({ newest }) => newest.replica.absorbed === undefined)
     .flatMap((group) => pendingChildrenOf({ ...group, votersLeft: 0 }));

@@ -68,7 +68,7 @@ export function withOrphanedSplits(groups: readonly Group[]): readonly ShardId[]
 function claimsOf({ newest, applied, canElect }: Group): readonly ShardMeta[] {
   if (canElect) return [applied];
   const { settled, meta, absorbed = [] } = newest.replica;
-  // A merge is proposed only for a frozen shard, so it beats that shard, but no later one.
+  // A merged range wins over its frozen source shard, but not over any newer shard.
   const gained = absorbed.map(({ start, end, generation }) => {
     return { ...settled, start, end, epoch: { generation, confVersion: Number.MAX_SAFE_INTEGER } };
   });

@@ -7,9 +7,9 @@ import type { NodeReport, ProphetReport } from './node-report.ts';
 
 /** Skips the ids that lost Prophet members may have allocated without any survivor's knowledge. */
 const ID_JUMP = 10_000;
-/** Older releases continued from this number times the number of recoveries. */
+/** Older releases restarted the versions at this number times the number of recoveries. */
 const OLDER_VERSIONS_PER_RECOVERY = 2 ** 45;
-/** The growth of the floor in one second. A counter this close to it has not followed the clock. */
+/** One second's growth of the version floor. A counter this close did not follow the clock. */
 const CLOSE_TO_FLOOR = 2 ** 22;
 /** More writes than the survivors of a shard can have missed. */
 const LOST_WRITES_MAX = 2 ** 40;
@@ -45,7 +45,7 @@ export class UnusedNumbers {
   }
 }
 
-/** Where the versions continue: at the floor of the time `now`, as after a restore. */
+/** The first version after the recovery: the version floor at `now`, or above a high counter. */
 export function firstVersionOf(reports: readonly NodeReport[], now: number): number {
   let highest = 0;
   let recoveries = 0;

@@ -61,7 +61,7 @@ export class AuthApi {
     return (await this.#get(`tokens${query}`, { tokens: listOf(TOKEN) })).tokens;
   }
 
-  /** A token's id stands in for its hash, which starts with it. */
+  /** Rebuilds the policy. A token's id, which is a prefix of its hash, stands in for the hash. */
   async policy(): Promise<Policy> {
     const [users, roles, listed] = await Promise.all([
       this.users(),
@@ -132,7 +132,7 @@ export class AuthApi {
   }
 }
 
-/** A node of an older release cannot change a user and its role in one request. */
+/** Detects an older node, which cannot change a user and its role in one request. */
 function isUnknownField(error: unknown): boolean {
   return hasCode(error, 'INVALID_ARGUMENT');
 }

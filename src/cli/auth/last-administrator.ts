@@ -34,7 +34,7 @@ export function warnOfLastAdministrator(
   }
 }
 
-/** The policy does not show who has a certificate. A service account brings its own token. */
+/** `withToken` includes service accounts. The policy does not show who has a certificate. */
 function administratorsOf(
   { users, roles, tokens }: Policy,
   wallMs: number,

@@ -49,7 +49,7 @@ function appendKeyspace(text: string, known?: readonly string[]): readonly strin
 
 /** Parses the name of a user or a role. */
 export function toName(text: string): string {
-  // A name goes into URLs and the audit log.
+  // Reject a token, because a name appears in URLs and in the audit log.
   if (/^mkv_[0-9a-f]{64}$/.test(text)) throw new InvalidArgumentError('It is a token, not a name.');
   const problem = nameProblem(text);
   if (problem === undefined) return text;
@@ -104,7 +104,7 @@ function describePermission(permission: Permission): string {
   return `${type} ${prefix.length === 0 ? '(all keys)' : describeBytes(prefix)}`;
 }
 
-/** Other tools take patterns, and a literal `*` would silently grant nothing useful. */
+/** Warns of a trailing `*`, which is a wildcard in other tools but a literal byte here. */
 export function wildcardWarning({ read = [], write = [] }: PermissionOptions): string | undefined {
   const pattern = [...read, ...write].find((prefix) => prefix.endsWith('*'));
   if (pattern === undefined) return undefined;

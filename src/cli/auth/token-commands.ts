@@ -13,7 +13,7 @@ import { warnOfLastAdministrator } from './last-administrator.ts';
 import { toName } from './permissions.ts';
 
 interface CreateOptions extends GlobalOptions {
-  /** Seconds. */
+  /** The lifetime in seconds. */
   readonly ttl?: number;
   readonly description?: string;
   readonly file?: string;
@@ -108,7 +108,7 @@ async function runCreate(
   warnOfPendingNodes(terminal, response);
 }
 
-/** Tests the path first, so that a wrong one wastes no token. No file stays to block a retry. */
+/** Tests the path before a token is created, and leaves no file that would block a retry. */
 async function checkNewFile(path: string): Promise<void> {
   await (await openNew(path)).close();
   await rm(path);

@@ -6,7 +6,7 @@ import { usageError } from '../exit-codes.ts';
 import { toName } from './permissions.ts';
 
 export interface UserOptions {
-  /** The account's user name. */
+  /** The user name that `--service-account` translates to. */
   readonly serviceAccount?: string;
 }
 

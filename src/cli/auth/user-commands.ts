@@ -141,7 +141,7 @@ async function runGrant(
   await runAdd(change, options, context);
 }
 
-/** Nothing is changed if the grant would fail halfway, or give anyone more than it names. */
+/** Rejects a grant in advance if it would fail halfway, or give anyone more than it names. */
 function checkDirectGrant(
   change: UserGrants,
   { users, roles }: Pick<Policy, 'users' | 'roles'>,

@@ -18,7 +18,7 @@ import {
   resultFileOption,
 } from './storage-options.ts';
 
-/** Also rejects a number whose unit was forgotten. */
+/** The lowest `--rate`, which also rejects a number whose unit was forgotten. */
 const RATE_BYTES_MIN = 10_000;
 
 export function addBackupCommands(program: Command, context: CommandContext): void {

@@ -1,6 +1,6 @@
 // Implements `ClusterSnapshotService` over the HTTP API. A call tries each endpoint at most once,
-// starting with the one that succeeded last. An error from a node ends the call, because the caller
-// decides whether to pause the writes again, or to read from another store.
+// starting with the one that succeeded last. A node's error ends the call unless it advises another
+// node, because the caller decides whether to pause the writes again or to read another store.
 
 import type { CallOptions } from '../../lib/backup/api/call-options.ts';
 import {

@@ -17,7 +17,7 @@ import type { StorageOptions } from './storage-options.ts';
 import { afterChanges, toCliError, withStorage } from './storage-session.ts';
 import { backupToJson, describeKeyspace } from './summaries.ts';
 
-/** The backup is gone, or another run has finished the restore. */
+/** The error codes if the backup is gone, or if another run has finished the restore. */
 const OVERTAKEN_CODES = ['NOT_FOUND', 'PRECONDITION_FAILED'];
 
 interface KeyspaceOptions extends StorageOptions {

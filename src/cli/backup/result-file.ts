@@ -12,7 +12,7 @@ const RESULT_BYTES_MAX = 2_000;
 const MISSING_NAMES_MAX = 10;
 
 export interface CommandResult {
-  /** Only the name is known of a backup that was pruned after its restore. */
+  /** For a backup that was pruned after its restore, only the name is known. */
   readonly backup: Pick<BackupSummary, 'name'> & Partial<BackupSummary>;
   readonly uploadedBytes?: number;
   readonly pauseMs?: number;
@@ -25,7 +25,7 @@ export async function withResultFile<Result extends CommandResult>(
   path: string | undefined,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  // This finds a wrong path before the work, and leaves no earlier result behind after a kill.
+  // Truncate first, to detect a wrong path early and to leave no stale result after a kill.
   await write(path, '');
   let result: Result;
   try {

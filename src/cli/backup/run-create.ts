@@ -21,7 +21,7 @@ import { backupToJson, describeContent, describeMissing } from './summaries.ts';
 interface CreateOptions extends StorageOptions {
   /** Bytes per second. */
   readonly rate: number;
-  /** Milliseconds. */
+  /** The longest write pause, in milliseconds. */
   readonly pauseMax: number;
   readonly keyspace?: readonly string[];
   readonly perShard?: boolean;

@@ -129,7 +129,7 @@ async function restore(session: StorageSession, destination: Destination): Promi
   }
 }
 
-/** Store and shard ids start again in a new cluster, so only its id keeps the old nodes out. */
+/** Rejects the backup's cluster id. Store ids restart, so only a new id keeps old nodes out. */
 async function readNewClusterId(
   session: StorageSession,
   { options, api, service }: Destination,

@@ -78,6 +78,6 @@ async function verifyAll(session: StorageSession): Promise<Findings> {
     before += sizeBytes;
   }
   if (intact.length + failed.length > 0) return { intact, failed };
-  // A newer backup has displaced all that were listed.
+  // Every listed backup was pruned meanwhile, in favor of a newer one, so list again.
   return await verifyAll(session);
 }

@@ -28,7 +28,7 @@ export interface StorageSession extends BackupContext {
 export interface Invocation {
   readonly options: StorageOptions;
   readonly context: CommandContext;
-  /** The activity, for the progress display. A command without an end has neither. */
+  /** The activity that the progress display shows. Without a label, there is no display. */
   readonly label?: string;
   /** Whether the command creates a directory that is missing. */
   readonly creates?: boolean;
@@ -37,7 +37,7 @@ export interface Invocation {
 /** Retries and concurrent requests repeat a notice, and one line is enough for all. */
 const SAME_NOTICE_INTERVAL_MS = 10_000;
 
-/** The first interrupt aborts `session.signal`, so that `work` cleans up. The second returns. */
+/** The first interrupt aborts `session.signal`, so `work` cleans up. The second abandons it. */
 export async function withStorage<Value>(
   invocation: Invocation,
   work: (session: StorageSession) => Promise<Value>,
@@ -73,7 +73,7 @@ export function toCliError(error: unknown, signal: AbortSignal): CliError {
   if (error instanceof S3Error && converted.exitCode === EXIT_CODES.denied) {
     return new CliError('denied', error.text, 'STORAGE_DENIED');
   }
-  // The caller knows whether the command has changed anything.
+  // Downgrade an unknown outcome, because only the caller knows whether anything has changed.
   if (converted.exitCode !== EXIT_CODES.outcomeUnknown) return converted;
   return new CliError('unavailable', converted.message, converted.code);
 }
@@ -87,7 +87,7 @@ function toBackupFailure({ reason, object, text }: BackupError): CliError {
   return new CliError('usage', text, 'WRONG_KEY');
 }
 
-/** For a command that fails after it has changed the cluster, which exit code 3 would deny. */
+/** Adapts an error for a command that has changed the cluster: exit code 3 means no change. */
 export function afterChanges(error: CliError, state: string): CliError {
   const text = `${error.message.replace(/\.$/, '')}. ${state}`;
   if (error.exitCode === EXIT_CODES.unavailable)

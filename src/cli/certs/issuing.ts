@@ -1,4 +1,4 @@
-// Creates the directory of an authority, and issues those of nodes and clients from it.
+// Writes the directory of a certificate authority, and issues node and client certificates from it.
 
 import { type KeyObject, randomBytes, type X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -87,7 +87,7 @@ export interface IssueRequest {
   readonly directory: string;
   readonly subject: Subject;
   readonly days: number;
-  /** The key in the directory, to keep it. Then one rename renews the certificate. */
+  /** The existing private key, to keep it. A renewal then takes only one atomic rename. */
   readonly key?: string | undefined;
   /** The directory's ca.crt stays as it is. */
   readonly keepsTrusted?: boolean;

@@ -80,7 +80,7 @@ async function sendWrites(
   return { json: batchResultToJson(result), versions: result.results.map((one) => one.version) };
 }
 
-/** The client library checks ranges only in its own transactions. */
+/** Sends a batch with range checks over HTTP, because `Client.batch` does not accept them. */
 async function postBody(
   body: Uint8Array,
   options: GlobalOptions,

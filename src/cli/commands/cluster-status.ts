@@ -15,8 +15,8 @@ const CORRUPT_LISTED_MAX = 10;
 const UNREACHABLE_LISTED_MAX = 4;
 const FULL_LISTED_MAX = 10;
 /**
- * Stores send a heartbeat every second. Prophet still counts a store as up for ten seconds, in case
- * it returns.
+ * A store that is silent this long is shown as unreachable. Stores send a heartbeat every second,
+ * but Prophet counts a silent one as up for ten seconds, in case it returns.
  */
 const UNREACHABLE_MS = 3_000;
 /** A shorter limit for a node whose Prophet member is unreachable too. */
@@ -85,9 +85,7 @@ export function describeDisk(store: ListedStore): string {
   return level === 'roomy' ? used : `${used} ${level}`;
 }
 
-/**
- * For example `3 of 4 up; node3 is unreachable`. A node that was just killed is not shown as up.
- */
+/** For example `3 of 4 up; node3 is unreachable`. A node that was just killed is not up. */
 function describeStores(cluster: Cluster, stores: readonly ListedStore[]): string {
   const lost = cluster.prophet.members.filter(({ isUp }) => isUp === false).map(({ name }) => name);
   const unreachable = stores.filter((store) => {
@@ -130,9 +128,9 @@ export interface ClusterStatus {
   readonly problems: readonly string[];
   /** Full keyspaces do not make the cluster unhealthy, because a tenant can fill its own. */
   readonly fullKeyspaces?: readonly FullKeyspace[] | undefined;
-  /** From the node that responded. It does not make the cluster unhealthy. */
+  /** The TLS warning of the node that responded. It does not make the cluster unhealthy. */
   readonly tlsWarning?: string | undefined;
-  /** Older releases do not report it. */
+  /** Absent if the node runs an older release. */
   readonly security?: SecurityStatus | undefined;
   readonly restore?: Restore | undefined;
 }

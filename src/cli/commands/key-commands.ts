@@ -43,7 +43,7 @@ interface DeleteOptions extends WriteOptions, DeleteRangeOptions {
   readonly all?: boolean;
 }
 
-/** In hex, as etcdctl prints it. */
+/** Matches the id of an etcd lease in hex, as etcdctl prints it. */
 const ETCD_LEASE_ID = /^-?(?!0+$)(?:[0-7][\da-f]{15}|[\da-f]{1,15})$/i;
 
 export function addKeyCommands(program: Command, context: CommandContext): void {

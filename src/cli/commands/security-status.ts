@@ -38,7 +38,7 @@ export function summarizeSecurity(status: AuthStatus): SecurityStatus {
   if (outdated.length > 0) {
     warnings.push(`the latest change of users or roles has not reached ${listNames(outdated)}`);
   }
-  // Without protection, a node that is down is no matter of security, and is reported elsewhere.
+  // Without authentication, an unreachable node is no security issue, and is reported elsewhere.
   if (unreachable.length > 0 && auth.has('on')) {
     warnings.push(`the settings of ${listNames(unreachable)} are unknown`);
   }

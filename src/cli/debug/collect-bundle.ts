@@ -29,7 +29,7 @@ const NODE_FILES = {
   'replicas.json': '/v1/shards?local=true',
   'metrics.txt': '/metrics',
 };
-/** A key can be a secret too, such as the id of a session. */
+/** The JSON fields that hold keys. The bundle omits them, because a key can be a secret. */
 const KEY_FIELDS: ReadonlySet<string> = new Set(['start', 'end', 'hotKey']);
 const CONCURRENT_NODES = 8;
 

@@ -70,7 +70,7 @@ export class Api {
     return this.#followUp('/v1/restore', RESTORE);
   }
 
-  /** Undefined after any failure, because an older release or a proxy may not offer it. */
+  /** Undefined after any failure, because an older release or a proxy may lack `/v1/stats`. */
   keyspaceUsage(): Promise<JsonOf<typeof USAGE> | undefined> {
     return this.#get('/v1/stats', USAGE).catch(() => undefined);
   }
@@ -125,7 +125,7 @@ export class Api {
     await this.#caller.call({ method, path: `${path}?${query}`, isIdempotent: true });
   }
 
-  /** Undefined after any failure, because these are extras, and a proxy may not expose them. */
+  /** Reads optional data. Undefined after any failure, because a proxy may not expose the path. */
   async #followUp<S extends Shape>(path: string, shape: S): Promise<JsonOf<S> | undefined> {
     try {
       const { status, body } = await this.#caller.followUp(path);
@@ -160,9 +160,7 @@ export function percentEncoded(bytes: Uint8Array): string {
   return toHex(bytes).replace(/../g, '%$&');
 }
 
-/**
- * Reports a response of an unexpected shape, which means that the server is not a compatible node.
- */
+/** Runs `read`, and reports a failure as a response that no compatible node would send. */
 export function decode<T>(read: () => T): T {
   try {
     return read();

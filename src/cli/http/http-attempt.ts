@@ -24,7 +24,7 @@ export interface ApiRequest {
 
 export interface Attempt extends Security {
   readonly endpoint: string;
-  /** Measured from the most recently received part of the response. */
+  /** An idle timeout, which restarts whenever a part of the response arrives. */
   readonly timeoutMs: number;
   /** The limit for the entire attempt, regardless of progress. */
   readonly totalMs: number;
@@ -82,7 +82,7 @@ export async function attempt(
   return { error, isSent: true, mayRetry: error.retry !== 'no' && isHarmless, isFromNode };
 }
 
-/** For `catch`. Replaces the error of a node that lacks the route, as an older release does. */
+/** Returns a `catch` handler that explains the "No such path" error of an older node. */
 export function explainMissingRoute(code: ErrorCode, text: string): (error: unknown) => never {
   return (error) => {
     if (!(error instanceof MatrixError) || !error.text.startsWith('No such path')) throw error;

@@ -1,7 +1,7 @@
-// Sends one HTTP request and reads the complete response. `fetch` follows redirects and Node's
-// proxy settings, but takes no certificate authority and rejects ports such as 10080. Those
-// requests use `node:http` on a connection that is opened first, so that its failure proves that
-// nothing was sent. So do requests with credentials, which must never follow a redirect.
+// Sends one HTTP request and reads the complete response. It prefers `fetch`, which follows
+// redirects and Node's proxy settings. It uses `node:http` for a custom CA and for ports such as
+// 10080, which `fetch` does not support, and for credentials, which must never follow a redirect.
+// That path connects first, so that a failure to connect proves that nothing was sent.
 
 import { request as startRequest } from 'node:http';
 import type { Socket } from 'node:net';
@@ -89,7 +89,7 @@ async function toFetchFailure(
   const isExplained =
     explained instanceof NotConnectedError && /TLS|Certificate|authority/.test(explained.message);
   if (isExplained) return explained;
-  // A wrong version can also occur after the handshake, when the request has been sent.
+  // A TLS version error may also occur after the request was sent, so it proves nothing.
   return isUntrusted
     ? new NotConnectedError(`TLS failed: ${cause.message} (${code})`, { cause })
     : cause;

@@ -161,7 +161,7 @@ export class BulkWriter<Item extends Entry = Entry> {
     try {
       this.#boundaries = await this.#kv.shardStarts({ timeoutMs: BOUNDARIES_TIMEOUT_MS });
     } catch {
-      // Writes work without Prophet's leader, and they report any problem that concerns them.
+      // Keep the old boundaries. Writes need no Prophet leader, and report their own failures.
     }
   }
 }
@@ -182,7 +182,7 @@ async function* windowsOf<Item extends Entry>(
   try {
     for await (const page of pages) {
       for (const entry of page) {
-        // The cluster may well reject such a value. Alone, it leaves no other entry in doubt.
+        // The cluster may reject so large a value. In its own window, it leaves no others in doubt.
         const isAlone = entry.value.length > VALUE_BYTES_DEFAULT;
         if (isAlone && window.length > 0) yield take();
         window.push(entry);

@@ -10,9 +10,9 @@ import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import { InputError } from './input-error.ts';
 
 export interface SourceEntry extends Entry {
-  /** The number of its line in JSON Lines, and else of the entry. The first is 1. */
+  /** The line number in JSON Lines, and the entry number in other formats. The first is 1. */
   readonly position: number;
-  /** What the source attaches to the key and an import cannot store. `lease` is etcd's. */
+  /** Metadata of the source that an import cannot store. `lease` means an etcd lease. */
   readonly extra?: 'lease' | 'matrixKvLease' | 'flags' | undefined;
 }
 
@@ -35,7 +35,7 @@ const VALUE_BYTES_MAX = Math.max(VALUE_BYTES_CEILING, HIGHEST_REQUEST_LIMITS.max
 export const ENTRY_JSON_BYTES_MAX = 6 * (KEY_BYTES_MAX + VALUE_BYTES_MAX) + 1024;
 
 const MATRIXKV_FIELDS = ['key', 'value', 'encoding', 'version', 'ttlMs', 'leased'];
-/** `mkv scan --keyspace` prints them, and an import ignores them like the version. */
+/** `mkv scan --keyspace` prints these fields. An import ignores them, like `version`. */
 const KEYSPACE_FIELDS = ['createRevision', 'modRevision', 'leaseId'];
 const ETCD_FIELDS = ['key', 'value', 'create_revision', 'mod_revision', 'version', 'lease'];
 const CONSUL_FIELDS = ['key', 'value', 'flags', 'namespace', 'partition'];

@@ -35,7 +35,7 @@ interface OpenPartial {
 
 export const NO_EARLIER_PART: EarlierPart = { keys: 0, bytes: 0, lastKey: undefined };
 
-/** Values may be secrets. */
+/** Only the owner may read an export, because values may be secrets. */
 const OWNER_ONLY = 0o600;
 const PREFIX_HASH_LENGTH = 8;
 
@@ -82,7 +82,7 @@ export class ExportFile implements AsyncDisposable {
   async complete(): Promise<void> {
     await this.#handle.sync();
     await this.#handle.close();
-    // An export takes long enough for another file to appear.
+    // Check again, because another file may have appeared at the path during the export.
     await checkReplaceable(this.#options);
     await rename(this.partialPath, this.#options.path);
   }
@@ -97,7 +97,7 @@ export class ExportFile implements AsyncDisposable {
   }
 }
 
-/** A later run could not read the same point in time, so such an incomplete file is deleted. */
+/** False for a point-in-time export, which a later run cannot continue. Its file is deleted. */
 export function isResumable({ keyspace, snapshot }: Omit<ExportFileOptions, 'path'>): boolean {
   return keyspace === undefined && snapshot !== true;
 }

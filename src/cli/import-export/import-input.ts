@@ -15,7 +15,7 @@ import { utf8Chunks } from './utf8-chunks.ts';
 export type ImportFormat = 'jsonl' | 'scan' | 'etcd' | 'consul';
 
 export interface InputOptions {
-  /** Detected if absent. */
+  /** The format is detected from the input if this is absent. */
   readonly format?: ImportFormat | undefined;
   readonly resumeAfter: number;
   readonly allowEmptyValues: boolean;

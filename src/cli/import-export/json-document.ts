@@ -38,8 +38,8 @@ export class JsonDocumentReader implements EntryReader {
   #format: DocumentFormat;
   #position = 0;
   /**
-   * etcd's entries until the first one with a value. Importing the output of `--keys-only` would
-   * erase the values of existing keys, and nothing else distinguishes it.
+   * Holds back etcd's entries until one has a value. Importing the output of `--keys-only` would
+   * erase the values of existing keys, and nothing else distinguishes that output.
    */
   #held: SourceEntry[] | undefined;
   #hasDocument = false;

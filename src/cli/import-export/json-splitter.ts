@@ -40,7 +40,7 @@ const STRING_BUFFER_BYTES = 64 * 1024;
 export class JsonSplitter {
   readonly #events: SplitterEvents;
   readonly #tokenizer = new Tokenizer({ stringBufferSize: STRING_BUFFER_BYTES });
-  /** The input since the end of the last element. Its limit also bounds each token. */
+  /** The input since the end of the last element. The limit on its size also bounds each token. */
   #chunks: Uint8Array[] = [];
   #chunksStart = 0;
   #chunksEnd = 0;
@@ -66,7 +66,7 @@ export class JsonSplitter {
       this.#tokenizer.write(chunk);
     } catch (error) {
       if (error instanceof InputError) throw error;
-      // The tokenizer's message quotes the input. Only its TextDecoder throws a TypeError.
+      // Hide the tokenizer's message, which quotes the input. A TypeError is from its TextDecoder.
       const isEncoding = error instanceof TypeError;
       throw this.#fault(`it is not valid ${isEncoding ? 'UTF-8: save the file as UTF-8' : 'JSON'}`);
     }

@@ -88,7 +88,7 @@ async function exportToOutput(options: ExportOptions, context: CommandContext): 
   } catch (error) {
     // The program reports a failure of standard output when the command ends.
     if (error === (await terminal.flush())) return;
-    // Empty output would be the complete export of no keys.
+    // Print an unfinished line, because empty output would look like a complete, empty export.
     if (!hasOutput && !terminal.isInteractive) terminal.out('{');
     throw failureOf(error, { ...options, advice: 'The export is incomplete' });
   }

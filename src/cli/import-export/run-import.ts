@@ -129,7 +129,7 @@ class Import {
       written = 'Nothing was written';
     }
     const parts = [cause.message, written];
-    // After a fault of the whole input, its replacement may have other positions.
+    // If the whole input is invalid, its replacement may have other positions, so do not resume.
     const isResumable = done > 0 && !(error instanceof InputError && !error.isInEntry);
     const step = cause.kind === 'usage' ? `correct that ${unit} and run` : 'run';
     if (isResumable) parts.push(`To continue, ${step} the command with --resume-after ${done}`);

@@ -92,8 +92,8 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
   if (options.quietFor !== undefined && !options.follow)
     throw usageError('--quiet-for needs --follow');
   checkKeyspaceName(name);
-  // Each page survives a few minor GCs, for which V8 keeps doubling the young generation. The dead
-  // buffers between two GCs grow with it. Another version of V8 may lack the flag.
+  // Pages survive a few minor GCs, so V8 would keep doubling the young generation, and more dead
+  // buffers would pile up between GCs. Other versions of V8 may lack the flag.
   if (process.versions.v8.startsWith('14.')) setFlagsFromString('--semi-space-growth-factor=1');
   // Loaded on demand, so that the other commands start without gRPC.
   const { copyFrom, copyTo } = await import('./copy/run-copy.ts');
@@ -138,7 +138,7 @@ function toQuietTime(text: string): number {
   throw new InvalidArgumentError('Use at least 1s, and more than any pause of the writers.');
 }
 
-/** The exit code of an outage would otherwise claim that nothing was changed. */
+/** Reports an outage during a copy as an unknown outcome: exit code 3 means nothing changed. */
 function withAdvice(error: CliError): CliError {
   if (error.kind !== 'unavailable' && error.kind !== 'outcomeUnknown') return error;
   const text = `${error.message}. The copy may be incomplete: run the command again`;

@@ -45,7 +45,7 @@ export function httpKeyspaceService(
         const body = await get(PATH, limit);
         return decodeJson(body, (json) => objectsIn(json, 'keyspaces').map(readKeyspaceStatus));
       } catch (error) {
-        // A cluster cannot have keyspaces while one of its nodes lacks them.
+        // A cluster cannot have keyspaces while any node runs a release without them.
         if (error instanceof MatrixError && error.text === OLDER_RELEASE) return [];
         throw error;
       }
@@ -92,7 +92,7 @@ export function httpKeyspaceService(
       const body = await get(`${pathOf(name)}/leases`, limit);
       return decode(() => decodeKeyspaceLeases(body));
     },
-    // A cluster has no such users while one of its nodes lacks the route.
+    // No keyspace can have users while any node lacks this route.
     users: (name, limit) =>
       get(`${pathOf(name)}/users`, limit).catch((error: unknown) => {
         if (error instanceof MatrixError && error.text === OLDER_RELEASE) return EMPTY;
@@ -133,12 +133,12 @@ export function httpKeyspaceService(
   return service;
 }
 
-/** A name such as `..` would otherwise select another route. */
+/** Validates the name, because one such as `..` would select another route. */
 function pathOf(name: string): string {
   return `${PATH}/${checkKeyspaceName(name)}`;
 }
 
-/** A node rejects other fields. */
+/** Keeps only the settings, because a node rejects other fields. */
 function settingsIn(settings: Partial<KeyspaceSettings>): object {
   const { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps } = settings;
   return { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps };

@@ -201,7 +201,7 @@ function statusCells(one: KeyspaceStatus): readonly (string | number)[] {
   ];
 }
 
-/** The last two are empty for an earlier release. */
+/** The INDEX and FULL cells are empty if the node runs an older release. */
 function limitCells(status: KeyspaceStatus): readonly (string | number)[] {
   const { indexBytes, indexLimitBytes, full } = status;
   const { maxRequestBytes, maxTxnOps } = requestLimitsOf(status);

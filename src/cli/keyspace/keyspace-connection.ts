@@ -24,7 +24,7 @@ import { RESPONSE_BYTES_MAX } from './range-pages.ts';
 
 export interface ConnectionOptions extends Target {
   readonly keyspace: string;
-  /** For each call, including its retries. */
+  /** The timeout of each call, including its retries. */
   readonly timeoutMs: number;
   /** Stops before the next attempt of a read. */
   readonly signal?: AbortSignal | undefined;
@@ -34,7 +34,7 @@ const ROUND_PAUSE_MS = 200;
 const ATTEMPT_MS_MIN = 500;
 /** How grpc-js reports a call that it has not sent. */
 const NOT_CONNECTED = /^No connection established\. Last error: (?:Error: )?|^(?=Name resolution)/;
-/** A node has rejected the call before it started. */
+/** Matches the errors with which a node rejects a call before running it, so a retry is safe. */
 const REJECTED = /^etcdserver: (?:no leader|too many requests)$/;
 export const TRANSIENT: readonly ErrorCode[] = ['UNAVAILABLE', 'TIMEOUT'];
 
@@ -99,7 +99,7 @@ export class KeyspaceConnection implements Disposable {
     }
   }
 
-  /** Each stream uses the next node. It fails if a response is later than expected. */
+  /** Opens a stream on the next node. It fails if a response is later than expected. */
   async watch(expectedMs: number): Promise<CallStream<WatchRequestInit, WatchResponse>> {
     const headers = { ...(await this.#headers()), hasleader: 'true' };
     const channel = must(this.#channels[0], 'A connection has an endpoint');
@@ -129,7 +129,7 @@ function connectFailure(text: string): MatrixError {
   return new MatrixError('UNAVAILABLE', text.replace(NOT_CONNECTED, ''));
 }
 
-/** etcd's texts name neither the keyspace nor a remedy. */
+/** Rewrites etcd's error messages, which name neither the keyspace nor a remedy. */
 function explain(cause: MatrixError, keyspace: string): MatrixError {
   const as = (code: ErrorCode, text: string): MatrixError => new MatrixError(code, text, { cause });
   if (TRANSIENT.includes(cause.code))

@@ -24,7 +24,7 @@ export class KeyspaceKeys implements Keys, Disposable {
     this.#connection = connection;
   }
 
-  /** Reads once, so that a command fails early, and no write goes to a node that hangs. */
+  /** Starts with a read, so that a command fails early and sends no write to a hung node. */
   static async open(options: ConnectionOptions): Promise<KeyspaceKeys> {
     const connection = await KeyspaceConnection.open(options);
     try {
@@ -60,7 +60,7 @@ export class KeyspaceKeys implements Keys, Disposable {
     return watchKeyspace(this.#connection, query);
   }
 
-  /** Reads one revision. */
+  /** Reads all pages at the same revision. */
   async *scan(query: RangeQuery): AsyncGenerator<StoredKey> {
     const pages = rangePages((request) => this.#connection.call(KV.methods.range, request), query);
     for await (const { keys } of pages) yield* keys.map(toStoredKey);
@@ -73,7 +73,7 @@ export class KeyspaceKeys implements Keys, Disposable {
       throw new MatrixError('TOO_LARGE', `A batch can have at most ${maxTxnOps} keys`);
     const compare = writes.filter(({ onlyIf }) => onlyIf).map(({ key }) => ({ ...ABSENT, key }));
     const puts = writes.map(({ key, value }) => ({ key, value }));
-    // A transaction is a few bytes larger, so it may not fit the largest value.
+    // Use a plain put, because a transaction's overhead could exceed the request size limit.
     if (puts[0] !== undefined && puts.length === 1 && compare.length === 0) {
       await this.#connection.call(KV.methods.put, puts[0]);
       return { applied: true, results: [] };

@@ -32,7 +32,7 @@ export interface SettingsOptions extends GlobalOptions, Partial<RequestLimits> {
 
 export interface Keyspaces {
   readonly service: KeyspaceService;
-  /** The limit of one request that starts now. */
+  /** Returns the deadline for a request that starts now. */
   readonly limit: () => WaitLimit;
 }
 

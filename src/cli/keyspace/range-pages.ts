@@ -13,19 +13,19 @@ import type { Page } from './copy/copy.ts';
 /** The default is all keys of the newest revision, in ascending order. */
 export interface RangeQuery extends Partial<KeyRange> {
   readonly revision?: number;
-  /** Reads each page at the revision that is then the newest. */
+  /** Reads each page at the newest revision, instead of all pages at one revision. */
   readonly followsWrites?: boolean;
   readonly limit?: number;
   readonly reverse?: boolean;
   readonly keysOnly?: boolean;
 }
 
-/** As a key it is the lowest one, and as the end of a range it means none. */
+/** etcd's `\0`: as `key` it is the lowest key, and as `rangeEnd` it means no upper bound. */
 export const ZERO: Uint8Array = Uint8Array.of(0);
-/** `read` must fail with TOO_LARGE for a larger response. */
+/** The `read` function of `rangePages` must fail with TOO_LARGE for a larger response. */
 export const RESPONSE_BYTES_MAX = 32 * 1024 * 1024;
 
-/** etcd limits a page only by its number of keys, which therefore follows their size. */
+/** The target size of a page. etcd limits only the number of keys, so that number adapts. */
 const PAGE_BYTES = 4 * 1024 * 1024;
 const PAGE_KEYS_FIRST = 16;
 const PAGE_KEYS_MAX = 2000;

@@ -54,7 +54,6 @@ export interface NodeDescription {
   readonly roles: string;
 }
 
-/** Describes a node for `status`. */
 export function describeNode(
   node: LocalNode,
   { state, pid, isTls }: { state: string; pid?: number | undefined; isTls: boolean | undefined },

@@ -179,9 +179,7 @@ async function showStatus(options: LocalOptions, { terminal }: CommandContext): 
   if (response === undefined) throw await notRunning(options.dir);
 }
 
-/**
- * Without a supervisor all nodes count as stopped. A node that responds belongs to another cluster.
- */
+/** Without a supervisor, all nodes are stopped. One that responds belongs to another cluster. */
 async function stoppedNodes(directory: string): Promise<readonly JsonObject[]> {
   const cluster = await readCluster(directory);
   return (cluster?.nodes ?? []).map((node) => ({

@@ -60,9 +60,7 @@ interface Progress {
   failure: CliError | undefined;
 }
 
-/**
- * Resolves after a graceful shutdown. If the start fails, stops all nodes and throws a CliError.
- */
+/** Resolves after a graceful shutdown. A failed start stops all nodes and throws a CliError. */
 export async function runLocal(request: LocalRequest, ports: LocalPorts): Promise<void> {
   await openDirectory(request.directory);
   const lock = await lockDirectory(request.directory);

@@ -16,7 +16,6 @@ const READY_WAIT_MS = 15_000;
  */
 const NO_QUORUM_WAIT_MS = 3_000;
 
-/** The result for one node. */
 interface Outcome {
   readonly name: string;
   readonly pid: number | undefined;

@@ -53,7 +53,7 @@ export function nodeFlags({ cluster, node, directory, etcdPort }: NodeProcessOpt
     ...(cluster.isTls === true && { 'tls-dir': tlsDirectoryOf(directory, node.name) }),
   };
   const pairs = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-  // The founders need it too: with empty disks, they could start a second cluster.
+  // The founders need `--join` too: with empty disks, they could start a second cluster.
   const join = [cluster, ...cluster.nodes].some(({ isJoining }) => isJoining) ? ['--join'] : [];
   const auth = cluster.isAuth === true ? ['--auth'] : [];
   return [...pairs, ...join, ...auth, '--create-default-keyspace', '--exit-with-parent'];
@@ -103,7 +103,6 @@ export class NodeProcess {
     return this.#child.pid;
   }
 
-  /** Sends SIGKILL. */
   kill(): void {
     this.#isStopWanted = true;
     this.#child.kill('SIGKILL');
@@ -147,7 +146,6 @@ export function hasUnusableDisk(exit: NodeExit): boolean {
   return exit.code === NODE_EXIT_CODES.foreign || exit.code === NODE_EXIT_CODES.damaged;
 }
 
-/** Describes why a node exited. */
 export function describeExit(exit: NodeExit): string {
   const how =
     exit.signal === undefined

@@ -13,7 +13,7 @@ export const ETCD_PORT = 2379;
 /** The node that also listens on `ETCD_PORT`, or the reason why none does. */
 export type EtcdPort = { readonly node: string } | 'taken' | 'unwanted';
 
-/** Only a cluster on the default ports wants it, so that a second cluster never takes it. */
+/** Only a cluster on the default ports uses `ETCD_PORT`, so that a second one never takes it. */
 export async function planEtcdPort(
   { nodes: [first] }: LocalCluster,
   probe: typeof tryPort = tryPort,

@@ -15,10 +15,7 @@ const POLL_MS = 30;
 /** Nodes are killed after the grace period. The second half leaves time for them to exit. */
 const STOP_MS_MAX = 2 * STOP_GRACE_MS;
 
-/**
- * Returns undefined if no cluster is running there. Throws a CliError if it has not stopped after
- * 20 seconds.
- */
+/** Undefined if no cluster runs there. Throws a CliError if it does not stop in 20 seconds. */
 export async function stopCluster(
   directory: string,
   { force }: { readonly force: boolean },

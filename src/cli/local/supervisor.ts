@@ -190,7 +190,6 @@ export class Supervisor {
     return await this.#running.get(name)?.stop(graceMs);
   }
 
-  /** Kills all nodes. */
   kill(): void {
     for (const child of this.#running.values()) child.kill();
   }

@@ -15,7 +15,6 @@ import { Watchdog } from './watchdog.ts';
 
 export interface ChildOptions {
   readonly environment: Environment;
-  /** The TTL of the lock. */
   readonly ttlMs: number;
   /** Terminates the command. */
   readonly stop: AbortSignal;
@@ -53,7 +52,7 @@ export async function runChild(
     const wasSentToGroup = await group.wasSentToGroup(signal);
     if (running !== undefined) forward(signal, { ...running, wasSentToGroup });
   };
-  // Before the start, so that no signal can end `mkv` and leave the command running.
+  // Install the handlers first, so that no signal can end `mkv` and leave the command running.
   for (const signal of FORWARDED_SIGNALS) process.on(signal, onSignal);
   try {
     const { started: child, isLimitMarked } = withMarkedLimit(owner.mark, () =>
@@ -75,7 +74,7 @@ export async function runChild(
     clearInterval(following);
     group.close();
     await watchdog.close();
-    // The caller installs its handlers first, so that no late signal finds `mkv` without one.
+    // Remove the handlers after the caller has installed its own, so that no signal is unhandled.
     setImmediate(() => {
       for (const signal of FORWARDED_SIGNALS) process.off(signal, onSignal);
     });
@@ -84,7 +83,7 @@ export async function runChild(
 
 async function untilEnded(running: Running, { stop, note }: ChildOptions): Promise<number> {
   const { child, processes } = running;
-  // A failure to send a signal is an error, but the command is still running then.
+  // A failed `kill` emits an error. Ignore it, because the command is still running.
   child.on('error', () => {});
   const exited = new Promise<number>((resolve) => {
     child.on('exit', (code, signal) =>

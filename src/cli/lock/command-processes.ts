@@ -7,7 +7,7 @@ import type { ProcessRow, ProcessTable } from './process-table.ts';
 export interface CommandProcessesOptions {
   readonly table: ProcessTable;
   readonly mark: string;
-  /** The id of `mkv`, which has the mark for a moment. */
+  /** The PID of `mkv`, which must be excluded because it briefly carries the mark itself. */
   readonly ownerPid: number;
 }
 
@@ -20,14 +20,14 @@ const FOLLOW_MS = 500;
 
 /**
  * A process belongs to the command if it has the mark, if its parent belongs to the command, or if
- * it did at an earlier look. Create the object in a process that is older than the command.
+ * an earlier `list` found it. Create this object in a process that is older than the command.
  */
 export class CommandProcesses {
   readonly #options: CommandProcessesOptions;
   readonly #ownStartTime: number;
   /** The start times of the processes that were found last, by id. */
   #known = new Map<number, number>();
-  /** The processes that have had their SIGTERM. Many programs skip their cleanup on a second. */
+  /** The processes that already got SIGTERM. Many programs skip their cleanup on a second one. */
   readonly #terminated = new Set<number>();
 
   constructor(options: CommandProcessesOptions) {
@@ -52,7 +52,7 @@ export class CommandProcesses {
         (row) => this.#known.get(row.pid) === row.startTime || row.readInherited().includes(mark),
       ),
     );
-    // The loop also visits what it adds.
+    // Iterating a Set also visits the rows added meanwhile, so this finds all descendants.
     for (const { pid } of found) {
       for (const row of rows) if (row.parentPid === pid) found.add(row);
     }
@@ -60,7 +60,7 @@ export class CommandProcesses {
     return rows.filter((row) => found.has(row));
   }
 
-  /** Looks regularly, to know a process that drops the mark before its parent exits. */
+  /** Polls, so that a process without the mark is still known after its parent has exited. */
   follow(): NodeJS.Timeout {
     return setInterval(() => this.list(), FOLLOW_MS).unref();
   }
@@ -110,7 +110,7 @@ export class CommandProcesses {
     return true;
   }
 
-  /** One look can miss a process that forks and exits during it. */
+  /** Lists twice, because one pass can miss a process that forks and exits during it. */
   #isEmpty(): boolean {
     return this.list().length === 0 && this.list().length === 0;
   }

@@ -17,7 +17,7 @@ export class GroupSignals {
     return signals;
   }
 
-  /** Also true for the copies that npm and bin/mkv.js forward. */
+  /** Also true for the duplicates of a group signal that npm and bin/mkv.js forward. */
   async wasSentToGroup(signal: NodeJS.Signals): Promise<boolean> {
     const receivedAt = performance.now();
     const input = this.#probe?.stdin;
@@ -34,7 +34,7 @@ export class GroupSignals {
   }
 
   #startProbe(): void {
-    // Without the limit, SIGQUIT would leave a core file.
+    // `ulimit -c 0` keeps SIGQUIT from leaving a core file.
     const probe = spawn('/bin/sh', ['-c', 'ulimit -c 0; exec cat'], {
       stdio: ['pipe', 'pipe', 'ignore'],
       env: {},

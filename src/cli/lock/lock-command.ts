@@ -28,7 +28,7 @@ interface LockRun {
   readonly context: CommandContext;
 }
 
-/** The exit codes of a shell. */
+/** The exit codes that a shell uses for a command that it cannot start. */
 const NOT_EXECUTABLE = 126;
 const NOT_FOUND = 127;
 
@@ -78,7 +78,7 @@ export function addLockCommand(
       }
       if (first === undefined) command.error("error: missing required argument 'command'");
       const commandLine = [first, ...rest] as const;
-      // Otherwise `mkv` would take the command's -e or -o as its own.
+      // Require `--`, because `mkv` would otherwise take the command's -e or -o as its own.
       if (!argv.slice(0, -commandLine.length).includes('--')) {
         const usage = 'mkv lock NAME -- COMMAND, or mkv lock --show NAME';
         throw usageError(`Put -- before the command: ${usage}`);

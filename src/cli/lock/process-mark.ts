@@ -11,17 +11,17 @@ import { readProcFile } from './process-table.ts';
 const VARIABLE = 'MATRIXKV_LOCK_MARKS';
 const ATTEMPTS_MAX = 5;
 
-/** Has 16 digits, so that no mark contains another. */
+/** Every mark has 16 digits, so that no mark is a substring of another. */
 export function newMark(): string {
   return `${randomInt(1e7, 1e8)}${randomInt(1e7, 1e8)}`;
 }
 
-/** Keeps the marks of enclosing locks. */
+/** Adds the mark to the environment, and keeps the marks of enclosing `mkv lock` commands. */
 export function markEnvironment(environment: Environment, mark: string): Environment {
   return { ...environment, [VARIABLE]: `${environment[VARIABLE] ?? ''} ${mark}`.trim() };
 }
 
-/** The processes that `start` creates inherit the limit, if the system has `prlimit`. */
+/** Runs `start` with the mark as the file lock limit, which children inherit. Needs `prlimit`. */
 export function withMarkedLimit<Value>(
   mark: string,
   start: () => Value,
@@ -35,7 +35,7 @@ export function withMarkedLimit<Value>(
   }
 }
 
-/** A signal for the process group can kill `prlimit`, and `mkv` must not keep the mark then. */
+/** Retries if a process group signal kills `prlimit`, because `mkv` must not keep the mark. */
 function setOwnLimit(soft: string, attemptsLeft = ATTEMPTS_MAX): boolean {
   const args = [`--pid=${process.pid}`, `--locks=${soft}:`];
   const { status, signal } = spawnSync('prlimit', args, { stdio: 'ignore' });

@@ -10,10 +10,10 @@ import { CommandProcesses, KILL_DELAY_MS } from './command-processes.ts';
 import { type ProcessRow, PS_TABLE, systemProcessTable } from './process-table.ts';
 import type { StartedCommand, WatchdogOptions } from './watchdog.ts';
 
-/** The client renews after each third of the TTL, so this share of it is left at any time. */
+/** The client renews after each third of the TTL, so at least this share always remains. */
 const SAFE_SHARE = 0.6;
 
-// A service manager signals every process of a service, and `mkv` may still be killed after that.
+// Ignore signals: a service manager sends them to all processes, and may kill `mkv` afterwards.
 for (const signal of FORWARDED_SIGNALS) process.on(signal, () => {});
 
 const lines = createInterface({ input: process.stdin })[Symbol.asyncIterator]();
@@ -51,12 +51,12 @@ while (isOwnerAlive) {
     paused.clear();
     safeUntil = performance.now() + ttlMs * SAFE_SHARE;
   } else if (performance.now() + pollMs < safeUntil) {
-    // The first pass leaves an editor time to restore the terminal after Ctrl-Z.
+    // Skip the first poll after Ctrl-Z, so that an editor has time to restore the terminal.
     const rows = wasStopped ? processes.list() : [];
     processes.signal('SIGSTOP', rows);
     for (const row of rows) paused.set(row.pid, row);
   } else {
-    // Reported first, because `mkv` may continue and end the watchdog as soon as the command dies.
+    // Report first, because `mkv` may resume and end the watchdog as soon as the command dies.
     await new Promise((resolve) => process.stdout.on('error', resolve).write('killed', resolve));
     await processes.kill();
     process.exit(EXIT_CODES.lockLost);

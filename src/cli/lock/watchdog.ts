@@ -5,14 +5,14 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { extname, join } from 'node:path';
 import type { ProcessIdentity } from './command-processes.ts';
 
-/** The first line of the watchdog's input, in JSON. As an argument, `ps` would show the mark. */
+/** The first JSON line on the watchdog's stdin. Arguments would show the mark in `ps`. */
 export interface WatchdogOptions {
   readonly mark: string;
   readonly ownerPid: number;
   readonly ttlMs: number;
 }
 
-/** The second line. */
+/** The second JSON line, sent once the command has started. */
 export interface StartedCommand extends ProcessIdentity {
   readonly isLimitMarked: boolean;
 }

@@ -11,7 +11,6 @@ const STANDARD_OUTPUT = 1;
 export class ProcessOutput implements Output {
   #failure: Error | undefined;
   #lastWrite: Promise<void> = Promise.resolve();
-  /** Set by `neverBlock`. */
   #logs: StandardStreams | undefined;
 
   constructor() {
@@ -59,7 +58,7 @@ export class ProcessOutput implements Output {
     });
   }
 
-  /** `process.stdout` treats a partial write to a file as complete. */
+  /** Writes directly, because `process.stdout` treats a partial write to a file as complete. */
   #writeToFile(data: string | Uint8Array): void {
     try {
       writeFileSync(STANDARD_OUTPUT, typeof data === 'string' ? Buffer.from(data) : data);

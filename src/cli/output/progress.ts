@@ -15,7 +15,7 @@ export interface ProgressOptions {
 
 export interface ProgressState {
   readonly done: number;
-  /** Without it, there is no percentage and no estimate. */
+  /** Without a total, the display shows no percentage and no remaining time. */
   readonly total?: number | undefined;
   /** Appended to the line. */
   readonly detail?: string | undefined;

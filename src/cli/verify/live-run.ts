@@ -75,7 +75,7 @@ async function checkPermissions(kv: Client, prefix: string): Promise<void> {
   }
 }
 
-/** An older cluster would reject every increment and touch. The key does not exist. */
+/** Fails early if the cluster is too old for increments and touches. Touches an absent key. */
 async function checkHasUpdates(kv: Client, key: string): Promise<void> {
   try {
     await kv.touch(key, { ttlMs: null, timeoutMs: CALL_MS_MAX });

@@ -6,7 +6,7 @@ import { toHex, view } from '../../lib/kernel/bytes.ts';
 import { bytesToJson } from '../../lib/wire/byte-json.ts';
 import type { Change } from '../keys.ts';
 
-/** `expire` needs a flag, because programs that read these lines expect `delete`. */
+/** Prints `expire` only with `showExpiry`, because scripts that read lines expect `delete`. */
 export function textLine(event: Change, flags: { readonly showExpiry?: boolean }): string {
   const { type, key, value, version, isInitial, isExpired } = event;
   const change = isExpired && flags.showExpiry ? 'expire' : type;

@@ -142,7 +142,7 @@ async function runCommands(
 async function follow(source: Source, run: WatchRun & Consumer): Promise<void> {
   const { signal, handle } = run;
   let hasStarted = false;
-  /** Covers only events that are handled. */
+  /** The token of the last batch that was handled completely. */
   let handled: string | undefined;
   try {
     for await (const batch of source(signal)) {

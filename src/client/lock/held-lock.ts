@@ -35,7 +35,7 @@ export class HeldLock implements Lock {
   readonly #boundVersion: number;
   /** The version of this holder's last known write. */
   #version: number;
-  /** The values of the puts on `#version` whose outcome is open. At most one of them can apply. */
+  /** The values of conditional puts on `#version` with an unknown outcome. At most one applies. */
   readonly #proposals = new Set<Uint8Array>();
   readonly #turns: Semaphore;
   #watch: Watch;
@@ -47,7 +47,7 @@ export class HeldLock implements Lock {
     this.check = {
       type: 'check',
       key: ownCopy(key),
-      // The application may keep the entry across a `proclaim`.
+      // A getter, because the application may keep `check` while `proclaim` changes the version.
       get onlyIf(): Precondition {
         return current();
       },
@@ -69,7 +69,7 @@ export class HeldLock implements Lock {
   }
 
   get signal(): AbortSignal {
-    // Reading the lease's signal checks the time.
+    // The lease's getter aborts its signal if the TTL has passed, which ends this task too.
     void this.#lease.signal;
     return this.#task.signal;
   }
@@ -92,7 +92,7 @@ export class HeldLock implements Lock {
     })();
     const call = signal ? unlessAborted(turn, signal, () => abortedBy(signal, outcome)) : turn;
     await this.#task.unlessEnded(call).catch((error: unknown) => {
-      // The reason of the loss knows nothing of a put in flight.
+      // The error that reports the lost lock lacks the outcome of the put in flight, so add it.
       const isLost = error instanceof MatrixError && error === this.#task.reason;
       throw isLost ? new MatrixError(error.code, error.text, { retry: 'no', outcome }) : error;
     });
@@ -123,7 +123,7 @@ export class HeldLock implements Lock {
     }
   }
 
-  /** A failed condition is no loss if an earlier put with an unknown outcome was applied. */
+  /** Retries a failed condition if an earlier put of this holder, outcome unknown, caused it. */
   async #put(value: Uint8Array, options: CallOptions): Promise<void> {
     while (!this.signal.aborted) {
       const onlyIf = { type: 'version', version: this.#version } as const;
@@ -141,7 +141,7 @@ export class HeldLock implements Lock {
     throw this.signal.reason;
   }
 
-  /** Resolves with false if the watch is closed first. */
+  /** Resolves with true when another writer changes the key, or false if the watch closes. */
   async #change(): Promise<boolean> {
     for await (const { type, value, version } of this.#watch) {
       if (version <= this.#version) continue;
@@ -151,7 +151,7 @@ export class HeldLock implements Lock {
     return false;
   }
 
-  /** Resolves with whether the key has changed before the new watch. */
+  /** Replaces the watch, and resolves with whether the lock was lost while none was running. */
   async #watchAgain(): Promise<boolean> {
     this.#watch.close();
     this.#watch = this.#ports.kv.watch({ key: this.#key });

@@ -4,7 +4,6 @@
 
 import type { Position } from '../../lib/wire/lock-tickets.ts';
 
-/** One waiter in a line. */
 export class Member {
   readonly admission = new Latch();
   /** Opens when this waiter has a ticket. If it leaves before, the next waiter's ticket counts. */
@@ -27,7 +26,7 @@ export class Line {
     return member;
   }
 
-  /** Keeps the order of the calls, although their concurrent draws may have another one. */
+  /** Turns a drawn number into a position. Keeps call order even if draws finish out of order. */
   positionOf(number: number): Position {
     const last = this.#last;
     this.#last = number > last.number ? { number, tie: 0 } : { ...last, tie: last.tie + 1 };

@@ -16,9 +16,9 @@ const CLOSE_MS = 2000;
 
 export class Locks {
   readonly #ports: LockPorts;
-  /** By the key of the lock. No line is empty. */
+  /** This client's waiters, by the key of their lock. No line is empty. */
   readonly #lines = new Map<string, Line>();
-  /** Includes those whose call has ended, until their lease is revoked. */
+  /** All waiters, including those whose call has ended, until they drop their lease. */
   readonly #waiters = new Set<Waiter>();
 
   constructor(ports: LockPorts) {
@@ -55,7 +55,7 @@ export class Locks {
     }
   }
 
-  /** Call before the client rejects calls. Otherwise its tickets would stay for their TTL. */
+  /** Revokes the waiters' leases, so that no ticket stays. Call while the client accepts calls. */
   close(): void {
     for (const waiter of this.#waiters) waiter.dropLease({ timeoutMs: CLOSE_MS });
   }

@@ -27,16 +27,16 @@ export class Queue {
   }
 
   /**
-   * A permission for a shortened name may not cover the queue, which then appears empty. If the
-   * user may not use the lock either, the calls on its key report that.
+   * Whether access to the queue was denied, so that it appears empty. A permission for a long name
+   * may not cover its shortened queue. If the lock is denied too, the calls on its key report that.
    */
   get isDenied(): boolean {
     return this.#isDenied;
   }
 
   /**
-   * Returns a number above all earlier ones. The versions of one key grow through splits and
-   * merges, unlike those of different tickets, and a delete has one without storing anything.
+   * Returns a queue number above all earlier ones: the version of a delete, which stores nothing.
+   * It uses one fixed key, because only one key's versions grow through splits and merges.
    */
   async draw(): Promise<number> {
     // The condition protects a key that an application has stored under this name.

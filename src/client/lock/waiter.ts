@@ -40,7 +40,7 @@ export class Waiter {
   readonly #member: Member;
   readonly #queue: Queue;
   #number: number | undefined;
-  /** The key of the ticket. It outlasts a lease, so a waiter that loses one keeps its place. */
+  /** The ticket's key. It is reused under a new lease, so a lost lease does not cost the place. */
   #ticket: Uint8Array | undefined;
   /** Set once the ticket was put under the current lease. */
   #isQueued = false;
@@ -139,8 +139,8 @@ export class Waiter {
     if (isHeld) {
       if (this.#isQueued) void this.#line.admitAfter(this.#member);
       await this.#during(lease, untilDeleted(watch));
-      // An earlier waiter may have come back meanwhile. But a client that ignores the queue would
-      // win every time if this one always looked first.
+      // Read the queue again, because an earlier waiter may have returned. Once passed, skip that
+      // read: a client that ignores the queue would otherwise win every time.
       if (!this.#wasPassed) return undefined;
     }
     if (this.#isQueued) await this.#during(lease, this.#line.admitAfter(this.#member));
@@ -155,7 +155,7 @@ export class Waiter {
   ): Promise<{ lease: Lease; watch: Watch; isHeld: boolean; found: Found }> {
     const watch = this.#watchKey(this.#claim.key);
     const [lease, isHeld, found] = [this.#liveLease(), exists(watch), read()];
-    // A round that failed early would overlap with the next.
+    // Wait for all three even if one fails, so that this round cannot overlap with the next.
     await this.#task.unlessEnded(Promise.allSettled([lease, isHeld, found]));
     return { lease: await lease, watch, isHeld: await isHeld, found: await found };
   }
@@ -187,7 +187,7 @@ export class Waiter {
     this.#watch = undefined;
     this.#lease = undefined;
     void lock.monitor();
-    // The next waiter now watches the key. If this fails, the ticket goes with the release.
+    // Delete the ticket, so the next waiter watches the lock. On failure, `release` deletes it.
     if (this.#isQueued && this.#ticket) kv.delete(this.#ticket, {}).catch(() => {});
     return lock;
   }
@@ -223,7 +223,7 @@ export class Waiter {
     }
   }
 
-  /** Rejects when the wait or the lease ends, because the ticket goes with the lease. */
+  /** Awaits `result`, but rejects when the wait ends, or the lease and with it the ticket. */
   #during<Value>({ signal }: Lease, result: Promise<Value>): Promise<Value> {
     return unlessAborted(this.#task.unlessEnded(result), signal, () => signal.reason);
   }

@@ -30,7 +30,7 @@ export interface Copy<Etcd = ImportSource> extends UsersOptions {
   readonly etcd: Etcd;
   readonly clock: Clock;
   readonly random: Random;
-  /** First called when the target may have changed. */
+  /** The first call also tells the command that the target may have changed. */
   readonly onProgress: (state: ProgressState) => void;
 }
 
@@ -60,7 +60,7 @@ export async function copyFromEtcd(
   await users.refresh();
   if (await etcd.hasChanged({ revision, tally })) throw sourceChanged(copy, revision);
   const { keys, sizeBytes, leases } = await service.status(name, limit());
-  // A recovery of the cluster can lose loads.
+  // Compare the counts, because a recovery of the cluster can lose keys that were loaded.
   if (keys !== tally.keys) {
     const text = `Keyspace ${name} has ${keys} keys instead of ${tally.keys}, so it stays closed: run the copy again`;
     throw new MatrixError('PRECONDITION_FAILED', text);
@@ -77,12 +77,12 @@ export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>)
     read: () => etcd.users(),
     findObstacle: () => findObstacle(copy),
   });
-  // Before the summary, whose revision could be compacted during a long snapshot.
+  // Read the users first: their snapshot may take so long that the summary's revision is compacted.
   await users.refresh();
   const summary = await etcd.summary();
   const prefix = `${summary.origin} at revision `;
   const unfinished = await discardUnfinished(copy, prefix);
-  // The first attempt's revision reveals the writers that were not stopped.
+  // Keep the first attempt's revision, so that a retry detects writers that were not stopped.
   const { revision = summary.revision, ...earlier } = unfinished ?? {};
   // The keyspace rejects the late calls of other attempts, because their source differs.
   const source = `${prefix}${revision} (attempt ${toHex(generateBytes(random, 4))})`;
@@ -94,7 +94,7 @@ export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>)
   return { ...copy, ...limits, source, revision, quotaBytes, summary, users };
 }
 
-/** No keyspace has this source, so the call changes nothing, but it checks the cluster version. */
+/** Checks whether the cluster version supports users, with an `open` that matches no source. */
 function findObstacle({ name, keyspaces }: Copy): Promise<string | undefined> {
   const request = { name, source: 'version check', users: KeyspaceAuth.encode({ revision: 1 }) };
   return keyspaces.service.open(request, keyspaces.limit()).then(
@@ -140,8 +140,8 @@ function findKeyspace({ name, keyspaces }: Copy): Promise<KeyspaceStatus | undef
 }
 
 /**
- * The watchers of the etcd see a later revision for each lease that ends until they move. The
- * margin for those stops at the floor of the clock, because a restore may continue from there.
+ * The first revision has a margin, because each lease that ends shows etcd's watchers a later one
+ * until they move. The clock's floor caps the margin, because a restore may continue from there.
  */
 export function startAbove(revision: number, now: number): number {
   const floors = [0, revisionFloorAt(now)];

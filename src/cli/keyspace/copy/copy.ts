@@ -17,7 +17,7 @@ export interface Page {
 }
 
 export interface SourceSummary {
-  /** Identifies the source. Only a copy of the same one replaces an unfinished keyspace. */
+  /** Identifies the source. A copy replaces an unfinished keyspace only if the origin matches. */
   readonly origin: string;
   readonly revision: number;
   readonly keys: number;
@@ -40,26 +40,26 @@ export interface Server {
   findLeases(ids: readonly bigint[]): Promise<readonly KeyspaceLease[]>;
 }
 
-/** An etcd or its file. */
+/** The source of an import: a running etcd, or its snapshot or database file. */
 export interface ImportSource {
   readonly description: string;
   summary(): Promise<SourceSummary>;
-  /** What the keyspace with these limits may lack for the source's clients. */
+  /** Warns of what the source's clients may need, but a keyspace with these limits rejects. */
   warnings(keyspace: RequestLimits & { readonly name: string }): Promise<readonly string[]>;
   /** Leaves out the keys whose lease has ended. A lease comes before or with its first key. */
   content(revision: number): AsyncGenerator<KeyspaceContent>;
-  /** The current ones, as `KeyspaceService.users` returns them. */
+  /** The source's current users and roles, encoded as `KeyspaceService.users` returns them. */
   users(): Promise<Uint8Array>;
   hasChanged(copied: Copied): Promise<boolean>;
 }
 
 export interface CopyResult {
-  /** Of the source. */
+  /** The revision of the source that was copied. */
   readonly revision: number;
   readonly keys: number;
   readonly sizeBytes: number;
   readonly leases: number;
-  /** Absent unless it has carried users or roles. */
+  /** Absent unless the copy included users or roles. */
   readonly auth?: UsersSummary;
 }
 

@@ -68,7 +68,7 @@ export class EtcdClient implements Server, Disposable {
     return rangePages((request) => this.#call(KV, KV.methods.range, request), { revision });
   }
 
-  /** Like `pages`, but each is read at the revision that is then the newest. */
+  /** Like `pages`, but reads each page at the newest revision. */
   newestPages(range?: KeyRange): AsyncGenerator<Page> {
     const query = { ...range, followsWrites: true };
     return rangePages((request) => this.#call(KV, KV.methods.range, request), query);
@@ -104,7 +104,7 @@ export class EtcdClient implements Server, Disposable {
     });
   }
 
-  /** True only for a keyspace. It deletes an empty range, which has no effect anywhere. */
+  /** Probes by deleting an empty range, which changes nothing. Only a keyspace can be read-only. */
   isReadOnly(): Promise<boolean> {
     return this.#call(KV, KV.methods.deleteRange, { key: PROBED_KEY, rangeEnd: PROBED_KEY }).then(
       () => false,
@@ -127,7 +127,7 @@ export class EtcdClient implements Server, Disposable {
     return found;
   }
 
-  /** Keeps the leases that exist, unless their keys would expire early. */
+  /** Grants the leases. Accepts one that exists, unless its TTL is shorter than requested. */
   grant(leases: readonly KeyspaceLease[]): Promise<void> {
     return inGroups(leases, async ({ id: ID, ttlSeconds: TTL }) => {
       await this.#call(Lease, Lease.methods.leaseGrant, { ID, TTL }).catch(
@@ -151,7 +151,7 @@ export class EtcdClient implements Server, Disposable {
     });
   }
 
-  /** False if one of them has ended. */
+  /** Renews the leases. Returns false if any of them has ended. */
   async renew(ids: readonly bigint[]): Promise<boolean> {
     if (ids.length === 0) return true;
     const method = Lease.methods.leaseKeepAlive;
@@ -184,7 +184,7 @@ export class EtcdClient implements Server, Disposable {
     const puts = keys.map(({ key, value, lease }) => ({ key, value, lease }));
     const [first] = puts;
     if (first === undefined) return;
-    // A transaction is a few bytes larger, so it may not fit the largest value.
+    // Use a plain put, because a transaction's overhead could exceed the request size limit.
     if (puts.length === 1) await this.#call(KV, KV.methods.put, first);
     else {
       const success = puts.map((value) => ({ request: { case: 'requestPut', value } as const }));
@@ -282,19 +282,19 @@ export class EtcdClient implements Server, Disposable {
   #explain(method: { readonly name: string }, error: unknown): Error {
     const { code, text } = MatrixError.from(error);
     const message = `${this.description} failed in ${method.name}: ${text}`;
-    // The usual codes would add advice about the credentials for the cluster.
+    // Use a code of its own, because the usual ones add advice about the cluster's credentials.
     if (code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED')
       return new CliError('denied', message, 'ETCD_DENIED');
     // gRPC has one code for this and for a message that is too large.
     const isBusy = text.endsWith('too many requests');
-    // The command knows whether the copy has begun, and reports the outcome.
+    // Report `not-applied`: the command knows whether the copy has begun, and corrects that.
     return new MatrixError(isBusy ? 'OVERLOADED' : code, message, {
       cause: error,
       outcome: 'not-applied',
     });
   }
 
-  /** Empty without a user. */
+  /** Returns etcd's auth token, or an empty string if no user is configured. */
   async #authenticate(): Promise<string> {
     const { user: request, keyspace } = this.#target;
     if (request === undefined) return '';
@@ -308,7 +308,7 @@ function channelTo(target: EtcdTarget): EtcdChannel {
   return new UnaryChannel({ ...target, responseBytesMax: RESPONSE_BYTES_MAX }, new SystemClock());
 }
 
-/** For `catch`. */
+/** Returns a `catch` handler that swallows errors with this code. */
 export function ignore(code: ErrorCode): (error: unknown) => undefined {
   return (error) => {
     if (!hasCode(error, code)) throw error;

@@ -29,9 +29,9 @@ export interface EtcdTarget {
   readonly address: string;
   readonly secureContext: SecureContext | undefined;
   readonly user: { readonly name: string; readonly password: string } | undefined;
-  /** For the etcd API of a MatrixKV cluster. */
+  /** The keyspace to select if the address is a MatrixKV node. */
   readonly keyspace?: string | undefined;
-  /** Replaces `user`. */
+  /** A MatrixKV token, which is sent instead of authenticating as `user`. */
   readonly token?: Current<string> | undefined;
 }
 
