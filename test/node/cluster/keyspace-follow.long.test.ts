@@ -156,7 +156,10 @@ for (const seed of [1, 2]) {
       const revision = from.revision + random.below(to.revision - from.revision + 1);
       const name = round % 2 === 0 ? bases[0]?.backup.name : undefined;
       const seenBytesMax = round % 3 === 0 ? 1000 : undefined;
-      await pairsAt({ revision }, { name, seenBytesMax });
+      const target = { as: 'copy', replace: true, moment: { revision }, name };
+      const restored = await world.restoreOne({ ...target, seenBytesMax });
+      const inOnePass = await world.restoreOne({ ...target, dryRun: true });
+      assert.deepEqual(restored.keyspace, inOnePass.keyspace);
       const expected = await keysAt('k', revision);
       assert.deepEqual((await keysAt('copy')).map(digestOf), expected.map(digestOf), `${revision}`);
       const { leases } = await world.content('copy');

@@ -4,6 +4,7 @@
 // and it need remember only keys, not values. If even those exceed its memory, it drops the upper
 // half of them, and covers that range in another pass.
 
+import { sizeOf } from '../../api/keyspace/batches.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../api/keyspace/keyspace-service.ts';
 import { must } from '../../kernel/assert.ts';
 import { EMPTY, mapKeyBytes, rangesOverlap, toMapKey } from '../../kernel/bytes.ts';
@@ -31,8 +32,8 @@ export interface ReplayOptions extends BackupContext, Pick<Moment, 'revision' | 
 interface Pass {
   readonly start: string;
   end: string;
-  /** Whether each changed key exists at the revision. */
-  readonly seen: Map<string, boolean>;
+  /** The size of each changed key with its value at the revision, or 0 if it is deleted. */
+  readonly seen: Map<string, number>;
   seenBytes: number;
 }
 
@@ -76,7 +77,8 @@ export class Replay {
         if (!this.#see(pass, change) || change.version === 0) continue;
         // A view would keep its whole segment in memory.
         batch.push({ ...change, key: Buffer.from(change.key), value: Buffer.from(change.value) });
-        bytes += this.#use(change);
+        this.#needLease(change);
+        bytes += sizeOf(change);
         if (batch.length < BATCH.keys && bytes < BATCH.bytes) continue;
         yield batch;
         [batch, bytes] = [[], 0];
@@ -85,7 +87,8 @@ export class Replay {
       if (pass.start === '') advance({ sizeBytes: segment.storedBytes, keys: 0 });
     }
     yield batch;
-    for (const exists of pass.seen.values()) this.totals.keys += Number(exists);
+    // Keys count only now, because a later pass repeats those that this one has dropped.
+    for (const size of pass.seen.values()) if (size > 0) this.#count(size);
   }
 
   async *#unchangedKeys(pass: Pass): AsyncIterable<readonly KeyspaceKey[]> {
@@ -94,8 +97,10 @@ export class Replay {
       if (!rangesOverlap(chunk, range)) continue;
       const content = await readKeyspaceChunk(this.#options, { chunk, part: 'keys' });
       const keys = content.keys.filter((one) => isUnseen(pass, toMapKey(one.key)));
-      for (const one of keys) this.#use(one);
-      this.totals.keys += keys.length;
+      for (const one of keys) {
+        this.#needLease(one);
+        this.#count(sizeOf(one));
+      }
       yield keys;
       this.#options.advance({ sizeBytes: chunk.sizeBytes, keys: keys.length });
     }
@@ -105,7 +110,7 @@ export class Replay {
   #see(pass: Pass, change: KeyspaceKey): boolean {
     const key = toMapKey(change.key);
     if (!isUnseen(pass, key)) return false;
-    pass.seen.set(key, change.version > 0);
+    pass.seen.set(key, change.version > 0 ? sizeOf(change) : 0);
     pass.seenBytes += SEEN_OVERHEAD_BYTES + key.length;
     if (pass.seenBytes <= (this.#options.seenBytesMax ?? SEEN_BYTES_MAX)) return true;
     const dropped = [...pass.seen.keys()].sort().slice(Math.ceil(pass.seen.size / 2));
@@ -117,11 +122,13 @@ export class Replay {
     return key < pass.end;
   }
 
-  /** Records the lease and the size of a restored key, and returns the size. */
-  #use({ key, value, lease }: KeyspaceKey): number {
+  #needLease({ lease }: KeyspaceKey): void {
     if (lease !== 0n && !this.#ttls.has(lease)) this.#ttls.set(lease, undefined);
-    this.totals.sizeBytes += key.length + value.length;
-    return key.length + value.length;
+  }
+
+  #count(sizeBytes: number): void {
+    this.totals.keys += 1;
+    this.totals.sizeBytes += sizeBytes;
   }
 
   #learn(leases: readonly KeyspaceLease[]): void {
