@@ -447,6 +447,24 @@ test("a recreated resource does not adopt its predecessor's pods", async (t) => 
   assert.doesNotMatch(JSON.stringify(stage.fake.objects.list(KINDS.configMap)), /MATRIXKV_JOIN/);
 });
 
+test("a recreated resource does not receive its predecessor's status", async (t) => {
+  const stage = await setUp(t);
+  await stage.controllerWith({}).reconcile(KEY);
+  runPods(stage);
+  const live = liveSource(stage.api);
+  const predecessor = await live.get(KINDS.cluster, KEY);
+  const stale: ObjectSource = {
+    ...live,
+    get: async (kind, key) => (kind === KINDS.cluster ? predecessor : live.get(kind, key)),
+  };
+  stage.fake.objects.delete(KINDS.cluster, KEY);
+  place(stage.fake, clusterOf());
+  const before = writesIn(stage).length;
+  const ending = await stage.controllerWith(HEALTHY, stale).reconcile(KEY).catch(String);
+  assert.deepEqual(writesIn(stage).slice(before), []);
+  assert.equal(ending, 'KubeError: The cluster was deleted during the reconcile');
+});
+
 test('a cluster on PVCs without its labels resumes after a suspension', async (t) => {
   const stage = await setUp(t);
   await stage.controllerWith({}).reconcile(KEY);

@@ -1,7 +1,9 @@
 // Writes the status of a cluster. A new reason of Ready or TLSReady is also recorded as an event.
 
 import type { ClusterStatus, MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { type KubeClient, KubeError } from '../kube/kube-client.ts';
+import { applyStatus } from '../execute/object-writer.ts';
+import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
+import { keyOf } from '../kube/object-key.ts';
 import { conditionOf } from '../model/world.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
@@ -41,18 +43,17 @@ export async function writeStatus(
   { kube, events }: Dependencies,
 ): Promise<void> {
   if (hashOf(status) === hashOf(cluster.status)) return;
-  const { apiVersion, kind, metadata } = cluster;
-  const { name, namespace = 'default' } = metadata;
-  const write = (content: object): Promise<unknown> => {
-    const object = { apiVersion, kind, metadata: { name, namespace }, status: content };
-    return kube.apply(object, { subresource: 'status' });
-  };
+  // A new cluster of the same name would never bootstrap with this status. The write's precondition
+  // needs the live resourceVersion, because the cached one often predates the last status write.
+  const live = await kube.get(KINDS.cluster, keyOf(cluster));
+  if (live === undefined || live.metadata.uid !== cluster.metadata.uid)
+    throw new KubeError('The cluster was deleted during the reconcile', { status: 404 });
   try {
-    await write(status);
+    await applyStatus(kube, live, status);
   } catch (error) {
     // With `crds.install=false` the CRD may be older than the operator, which must keep working.
     if (!(error instanceof KubeError) || !error.message.includes('not declared')) throw error;
-    await write(withoutNewFields(status));
+    await applyStatus(kube, live, withoutNewFields(status));
     const message = `Upgrade the CRD: the operator cannot replace Prophet members without its new fields (${error.message})`;
     events.record({ about: cluster, type: 'Warning', reason: 'OutdatedCRD', message });
   }
