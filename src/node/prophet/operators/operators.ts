@@ -91,7 +91,7 @@ export class Operators {
       if (operator === undefined) continue;
       this.#steps.delete(shardId);
       const shard = cluster.shards.get(shardId);
-      if (shard === undefined) this.#operators.delete(shardId);
+      if (shard === undefined) this.#end(operator.plan, 'The shard no longer exists');
       else this.#advanceOne(skipFinishedSteps(operator, shard, cluster.now), shard, cluster);
     }
   }
@@ -121,21 +121,24 @@ export class Operators {
     const shardId = shard.meta.id;
     const verdict = evaluate(operator, shard, cluster);
     if (verdict.type === 'done' || verdict.type === 'cancel') {
-      this.#operators.delete(shardId);
-      const reason = verdict.type === 'done' ? '' : verdict.reason;
-      const { type } = operator.plan;
-      const result = verdict.type === 'done' ? 'finished' : 'cancelled';
-      this.#metrics.count('matrixkv_prophet_operations_total', 1, { kind: type, result });
-      if (reason === '')
-        this.#log.info({ shard: shardId, plan: type }, 'Placement operation finished');
-      else this.#log.warn({ shard: shardId, plan: type, reason }, 'Placement operation cancelled');
-      this.#listener?.operationEnded(operator.plan, reason);
+      this.#end(operator.plan, verdict.type === 'done' ? '' : verdict.reason);
       return;
     }
     this.#operators.set(shardId, operator);
     if (verdict.type === 'wait' || shard.leader === undefined) return;
     const step = { shardId, epoch: shard.meta.epoch, step: verdict.step };
     this.#steps.set(shardId, { storeId: shard.leader.storeId, step });
+  }
+
+  /** `reason` is why the operation is cancelled, or '' if it has finished. */
+  #end(plan: Plan, reason: string): void {
+    const { shardId: shard, type } = plan;
+    this.#operators.delete(shard);
+    const result = reason === '' ? 'finished' : 'cancelled';
+    this.#metrics.count('matrixkv_prophet_operations_total', 1, { kind: type, result });
+    if (reason === '') this.#log.info({ shard, plan: type }, 'Placement operation finished');
+    else this.#log.warn({ shard, plan: type, reason }, 'Placement operation cancelled');
+    this.#listener?.operationEnded(plan, reason);
   }
 
   #recentAdds(storeId: StoreId, now: number): readonly Addition[] {

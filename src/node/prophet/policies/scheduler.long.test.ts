@@ -103,6 +103,20 @@ describe('repair', () => {
     }
   });
 
+  test('an operator whose shard is merged away or dropped ends as cancelled', () => {
+    const world = worldOf(4, [[1, 2, 3]]);
+    const failures: string[] = [];
+    world.operators = new Operators(NOOP_OBSERVER, {
+      operationStarted() {},
+      operationEnded: (_, failure) => failures.push(failure),
+    });
+    world.setStore(3, { liveness: 'down' });
+    world.round();
+    world.metas.delete(1);
+    world.round();
+    assert.deepEqual([world.operators.size, failures], [0, ['The shard no longer exists']]);
+  });
+
   test('the target dies while it catches up: its learner is removed, and another store is chosen', () => {
     const world = worldOf(5, [[1, 2, 3]]);
     world.setStore(3, { liveness: 'down' });
