@@ -122,6 +122,20 @@ test('a long history is truncated to a readable size, and keeps the evidence', (
   }
 });
 
+test('evidence that fills the diagram leaves no room for other operations', () => {
+  const random = new SeededRandom(1);
+  const good = generateHistory({ random, operations: 600, processes: 8, unknownPercent: 4 });
+  const operations = withStaleRead(good);
+  const violation = violationOf(operations);
+  const stuck = operations.filter(({ key }) => key === violation.key).slice(0, 16);
+  const { shown } = windowOf(operations, {
+    ...violation,
+    evidence: { ...violation.evidence, stuck },
+  });
+  const others = shown.filter(({ mark, place }) => mark === 'none' && place === undefined);
+  assert.equal(others.length, 0);
+});
+
 function checkLayout({ bars, width, ticks }: ReturnType<typeof layOut>): void {
   const edges = bars.flatMap(({ operation, left, right, isOpen }) => [
     { position: operation.start, x: left },

@@ -52,7 +52,8 @@ export function windowOf(history: readonly Operation[], violation: Violation): T
   const others = all
     .filter((operation) => isObserved(operation, found) && !needed.includes(operation))
     .filter(({ start }) => start <= (culprit.end ?? 0))
-    .slice(-Math.max(0, SHOWN_MAX - needed.length));
+    .toReversed()
+    .slice(0, Math.max(0, SHOWN_MAX - needed.length));
   const shown = new Set([...needed, ...others]);
   return {
     key,
