@@ -29,7 +29,7 @@ import { stateReader } from '../node/core/store/replicas/state-reader.ts';
 import { stateRangesOf } from '../node/wiring/shard-kinds.ts';
 import { type Draft, draftReader, keysIn } from './draft.ts';
 
-/** False if the disk has a newer shard in the range, which needs a removed target. */
+/** False if the merged range overlaps a shard on this disk that the merge does not supersede. */
 export async function canMerge({ engine }: Draft, merged: ShardMeta): Promise<boolean> {
   const others = await occupantsOf(stateReader(engine), merged);
   return others.every(({ meta }) => isMarked(engine, meta.id) || supersedes(merged, meta));

@@ -31,7 +31,7 @@
 //   0x11 | user key                       the timer of a key with a TTL
 //   0x12 | escaped name | 0 0 | version   a lease; the escaping preserves the order of the names
 //   0x13 | shard | number                 one record of a watched shard's history
-//   0x13 | shard | 'h' | revision | sub   the change at a keyspace's sub-revision, without the value
+//   0x13 | shard | 'h' | revision | sub   a keyspace's change at a sub-revision, without the value
 //   0x13 | shard | 'l' | id               a lease of a keyspace
 //   0x13 | shard | 'v' | revision | sub   the value of a keyspace's change
 //   0x20 | kind (u8) | id ...             Prophet's state

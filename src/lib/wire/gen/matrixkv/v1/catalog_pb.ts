@@ -155,7 +155,7 @@ export function readPlaceKeyspaceRequest(
 }
 
 export interface PlaceKeyspaceResponse {
-  /** It belongs to another keyspace, or to native keys, if it must be split first. */
+  /** A shard that must be split first still belongs to another keyspace, or to native keys. */
   shard: Shard | undefined;
 }
 

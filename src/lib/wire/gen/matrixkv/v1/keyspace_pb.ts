@@ -106,9 +106,9 @@ export interface KeyspaceRequest {
     | { case: 'describe'; value: boolean }
     /** Gives the keyspace a shard of its own. */
     | { case: 'split'; value: boolean }
-    /** It needs cluster version 15. */
+    /** Needs cluster version 15. */
     | { case: 'group'; value: KeyspaceWriteGroup }
-    /** It needs cluster version 16. */
+    /** Needs cluster version 16. */
     | { case: 'loaded'; value: KeyspaceLoadedRange }
     /** Reads the KeyspaceAuth, unless it has this tag. */
     | { case: 'auth'; value: number }
@@ -995,7 +995,7 @@ export interface KeyspaceDescription {
   appliedIndex: number;
   /** The largest put that a current key needs. 0 if the default limit on requests fits all of them. */
   largestPutBytes: number;
-  /** It rejects puts, for whatever reason. This is etcd's alarm NOSPACE. */
+  /** The keyspace rejects puts, for whatever reason. This is etcd's alarm NOSPACE. */
   isFull: boolean;
   /** The limits that it has reached. An earlier release omits this field and the next. */
   full: string[];
@@ -1137,7 +1137,7 @@ export interface KeyspaceAuthSummary {
   enabled: boolean;
   users: number;
   roles: number;
-  /** Their SHA-256 fingerprints. */
+  /** The SHA-256 fingerprints of the trusted authorities. */
   clientAuthorities: string[];
 }
 
@@ -1341,11 +1341,11 @@ export interface KeyspaceCommand {
     | { case: 'replace'; value: KeyspaceReplace }
     /** Like `purge`, for a spare content that has no source. */
     | { case: 'purgeSpare'; value: KeyspaceLeases }
-    /** It needs cluster version 16. */
+    /** Needs cluster version 16. */
     | { case: 'amend'; value: KeyspaceAmendment }
     /** Retires the shard, if it is vacant at this revision. It needs cluster version 16. */
     | { case: 'retire'; value: number }
-    /** It needs cluster version 17, like the next one. */
+    /** This field and the next need cluster version 17. */
     | { case: 'auth'; value: KeyspaceAuthChange }
     | { case: 'openWithAuth'; value: KeyspaceOpening }
     | { case: undefined; value?: undefined };
@@ -1886,7 +1886,7 @@ export interface KeyspaceAmendment {
   source: string;
   /** A TTL of 0 ends a lease, unless it has keys. */
   leases: KeyspaceLease[];
-  /** They replace the loaded ones. The version of a deleted key is 0. */
+  /** These keys replace the loaded ones. The version of a deleted key is 0. */
   kvs: KeyValue[];
   /** Counts the amendments from 1. */
   sequence: number;
@@ -2494,7 +2494,7 @@ export function readKeyspaceState(
 /** A content beside the one that serves: a replacement that is loading, or one that is being purged. */
 export interface KeyspaceSpare {
   /** Empty while it is purged. */ source: string;
-  /** They apply from the switch on. */
+  /** The settings apply from the switch on. */
   settings: KeyspaceSettings | undefined;
   /** The fields below are as in KeyspaceState. */
   generation: number;
