@@ -160,7 +160,7 @@ export function percentEncoded(bytes: Uint8Array): string {
   return toHex(bytes).replace(/../g, '%$&');
 }
 
-/** Runs `read`, and reports a failure as a response that no compatible node would send. */
+/** Runs `read`, which parses a response. If it throws, reports the response as invalid. */
 export function decode<T>(read: () => T): T {
   try {
     return read();

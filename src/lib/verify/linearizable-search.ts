@@ -145,7 +145,10 @@ class OrderSearch {
     return this.#byVersion[place]?.versionBeforeMax ?? Number.POSITIVE_INFINITY;
   }
 
-  /** False if this point was reached before, using the same open writes or fewer. */
+  /**
+   * Records a state of the search. Returns false if an earlier path placed the same completed
+   * operations and reached this state, and used no write of unknown outcome that this path lacks.
+   */
   #isNew(state: KeyState): boolean {
     const value = state.value === undefined ? 'absent' : `=${state.value}`;
     const key = `${this.#completedDone.text()}|${state.version}|${state.isExact}|${value}`;

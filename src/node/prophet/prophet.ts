@@ -117,9 +117,9 @@ export class Prophet {
   }
 
   /**
-   * Cancels the drain of a replaced store, including a drain that is not applied yet. This must
-   * precede the registration, because afterwards that drain is indistinguishable from one that an
-   * administrator requested.
+   * When the disk of a replaced store returns, cancels the drain that Prophet started for it, even
+   * if that drain is not applied yet. Call this before registering the store: afterwards, the
+   * drain looks like one that an administrator requested.
    */
   async #reinstate(storeId: StoreId, deadline: number): Promise<void> {
     try {

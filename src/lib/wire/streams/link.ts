@@ -30,7 +30,7 @@ export interface ClientLink<Sent> extends Link<Sent> {
   markAuthorized?(): void;
 }
 
-/** The receiving side of one end of a stream. Link methods never call these synchronously. */
+/** The callbacks of one end of a stream. None runs during a call to a method of its `Link`. */
 export interface LinkEvents<Received> {
   /** Set by an accepting end that limits how much is buffered for it. */
   readonly intake?: Intake;

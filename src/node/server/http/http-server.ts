@@ -123,7 +123,8 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const extras: Listener[] = [];
   const open = (listener: Listener, address: HostPort): Promise<void> => {
     listener.maxConnections = limits.connectionsMax;
-    // The dropped connection is lost, but the next one, which may be a liveness probe, gets a slot.
+    // At the limit, Node drops the new connection. Closing an idle one makes room for the next,
+    // which may be a liveness probe.
     listener.on('drop', evictIdle);
     return listen(listener, address);
   };

@@ -22,7 +22,10 @@ export interface InstalledSnapshot {
   readonly last: EntryId;
 }
 
-/** Resolves once the new state is durable and the shard is `normal` again. Idempotent. */
+/**
+ * Resolves once the new state is durable and the shard is `normal` again. After a crash, call it
+ * again if the shard is still `applying`.
+ */
 export async function installStaged(
   options: StateSweepOptions,
   replica: { readonly shardId: ShardId; readonly replicaId: ReplicaId },
