@@ -1,7 +1,7 @@
 // The directory of a local cluster: its layout, and the checks that protect unrelated files. A
 // directory that contains other files is never used, and --reset never empties it.
 
-import { readdir, rename, rm, rmdir } from 'node:fs/promises';
+import { readdir, rename, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { messageOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
 import { CliError } from '../exit-codes.ts';
@@ -159,6 +159,4 @@ export async function resetDirectory(directory: string): Promise<void> {
   } catch (error) {
     throw new CliError('failed', `Cannot reset ${directory}: ${messageOf(error)}`);
   }
-  // The directory stays if it still contains other files.
-  await rmdir(directory).catch(() => {});
 }

@@ -191,13 +191,15 @@ test('deleteData() deletes the data of one node, including the leftovers of an e
   assert.deepEqual(await readdir(join(directory, 'node0')), ['CURRENT']);
 });
 
-test('resetDirectory() removes a directory that holds nothing else, and accepts a missing one', async () => {
+// Before Node 22.13 there is no lock file, so a reset leaves the directory empty.
+test('resetDirectory() keeps the empty directory for the new cluster', async () => {
   const path = join(directory, 'local');
   await mkdir(path);
   await writeCluster(path, planCluster({}, undefined));
   await resetDirectory(path);
-  assert.deepEqual(await readdir(directory), []);
+  assert.deepEqual(await readdir(path), []);
   await resetDirectory(path);
+  await writeCluster(path, planCluster({}, undefined));
 });
 
 async function listenAnywhere(): Promise<{ port: number; close: () => Promise<unknown> }> {
