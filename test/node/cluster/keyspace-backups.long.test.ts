@@ -80,7 +80,7 @@ test('a complete restore', async (t) => {
 
   await t.test('changes nothing if a name is taken, or another keyspace has keys', async () => {
     await target.create('k');
-    const taken = { code: 'PRECONDITION_FAILED', text: /already has a keyspace k\. Delete it/ };
+    const taken = { code: 'PRECONDITION_FAILED', text: /already has a keyspace k\. Restore/ };
     for (const dryRun of [true, false]) await assert.rejects(target.restore({ dryRun }), taken);
     await target.remove('k');
     await target.create('other');

@@ -122,7 +122,7 @@ function notCovered(
 ): MatrixError {
   const subject = `keyspace ${keyspace}${name === undefined ? '' : ` after backup ${name}`}`;
   if (periods.length === 0 || moment === 'latest') {
-    const text = `${store.location} has no changes of ${subject}: only \`mkv backup follow\` saves them`;
+    const text = `${store.location} has no changes of ${subject}: check the name with \`mkv backup list\`. Only \`mkv backup follow\` saves changes`;
     return new MatrixError('NOT_FOUND', text);
   }
   const wanted = 'at' in moment ? formatTime(moment.at) : `revision ${moment.revision}`;

@@ -69,8 +69,8 @@ export function conflictOf(job: Import, existing: KeyspaceStatus): string | unde
   const origin = source === '' ? '' : `, from ${source}`;
   const replace =
     phase === 'open' ? `, replace it with --keyspace ${job.keyspace.name} --replace` : '';
-  const remedy = `Delete it with \`mkv keyspace delete ${name}\`${replace}`;
-  return `The cluster already has a keyspace ${name}${origin}. ${remedy}, or restore beside it with --keyspace ${job.keyspace.name} --as NEW`;
+  const remedy = `Restore beside it with --keyspace ${job.keyspace.name} --as NEW${replace}`;
+  return `The cluster already has a keyspace ${name}${origin}. ${remedy}, or delete it with \`mkv keyspace delete ${name}\``;
 }
 
 /** No client sees the content until `openKeyspace`. A replacement keeps the live settings. */
