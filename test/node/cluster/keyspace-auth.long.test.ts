@@ -166,6 +166,19 @@ test('a node that has not seen AuthEnable serves no anonymous call', async () =>
   }
 });
 
+test('a replica that lags behind AuthEnable lists no members for an anonymous client', async () => {
+  const { keyspace, owner, configure } = await startTenant();
+  for (const node of ['n1', 'n2', 'n3']) {
+    await configure(false);
+    await cluster.run(500);
+    cluster.isCut = ({ from, to }) => from === node || to === node;
+    await call(auth.authEnable, {}, { ...owner, node: 'n4' });
+    cluster.isCut = () => false;
+    const members = call(Cluster.methods.memberList, { linearizable: true }, { keyspace, node });
+    await assert.rejects(members, { failure: 'userEmpty' });
+  }
+});
+
 test('an anonymous client cannot compact, use a lease, or open a stream', async () => {
   const { keyspace, owner } = await startTenant();
   const { leaseGrant, leaseRevoke, leaseKeepAlive, leaseTimeToLive } = Lease.methods;

@@ -126,6 +126,8 @@ test('without a quorum, a node says so, whether it has a replica or not', async 
     assert.match(await probe(cluster, node, '/health?serializable=true'), /^200/);
     assert.match(await probe(cluster, node, '/metrics'), /^etcd_server_has_leader 0$/m);
     assert.ok(cluster.scheduler.now() - startedAt < 2500);
+    const { members } = await call(memberList, { linearizable: true }, { node, timeoutMs: 500 });
+    assert.ok(members.length > 0);
   }
 
   cluster.isCut = () => false;

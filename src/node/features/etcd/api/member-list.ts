@@ -3,7 +3,11 @@
 
 import { DEFAULT_KEYSPACE } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { formatHostPort, type HostPort, parseHostPort } from '../../../../lib/kernel/quantity.ts';
-import type { Member, MemberListResponseInit } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type {
+  Member,
+  MemberListRequest,
+  MemberListResponseInit,
+} from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { EtcdPort } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { AddressBook } from '../../../prophet/client/address-book.ts';
 import type { EtcdPorts } from '../client/etcd-ports.ts';
@@ -25,6 +29,7 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|::1)$/i;
 
 /** Responds without a quorum, from the node's address book. */
 export async function memberList(
+  { linearizable }: MemberListRequest,
   call: EtcdCall,
   options: MemberListOptions,
 ): Promise<MemberListResponseInit> {
@@ -35,7 +40,9 @@ export async function memberList(
   // A firewall may open only the kind of port that the client uses.
   const prefersEtcdPort = ports.own.some(({ port }) => port === dialed?.port);
   const needsPorts = prefersEtcdPort || keyspace !== (call.keyspaceHeader ?? DEFAULT_KEYSPACE);
-  const view = leaders.localView(keyspace) ?? leaders.view(keyspace);
+  // The local replica may not have applied the last change of the users yet.
+  const local = linearizable ? undefined : leaders.localView(keyspace);
+  const view = local ?? leaders.view(keyspace);
   const [{ header, authTag }] = await Promise.all([view, needsPorts && ports.refresh()]);
   if (call.identity) await options.router.auth.confirm(keyspace, call.identity, authTag);
   const members = addressBook.stores.flatMap(({ id, name, address, httpAddress }): Member[] => {

@@ -102,8 +102,8 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
     serverStream(observe, ['election/observe'], queues.observe.bind(queues)),
     write(resign, ['election/resign'], queues.resign.bind(queues)),
 
-    read(Cluster.methods.memberList, ['cluster/member/list'], (_, call) =>
-      memberList(call, options),
+    read(Cluster.methods.memberList, ['cluster/member/list'], (request, call) =>
+      memberList(request, call, options),
     ),
     read(alarm, ['maintenance/alarm'], cluster.alarm.bind(cluster)),
     read(status, ['maintenance/status'], (_, call) => cluster.status(call)),
