@@ -123,6 +123,7 @@ function asWritten(name: OptionName, value: string): string {
 }
 
 function parseFlags(argv: readonly string[]): Readonly<Record<string, unknown>> {
+  rejectSingleDash(argv);
   const options = Object.fromEntries(
     optionNames().map((name) => {
       const { isSwitch, isRepeatable: multiple = false } = option(name);
@@ -136,6 +137,14 @@ function parseFlags(argv: readonly string[]): Readonly<Record<string, unknown>> 
     const text = error instanceof Error ? (error.message.split('. ')[0] ?? '') : String(error);
     return reject(`${text}: see --help for all options`);
   }
+}
+
+/** parseArgs would split `-name=node0` into one short option for each character. */
+function rejectSingleDash(argv: readonly string[]): void {
+  const takesValue = (flag: string | undefined): boolean =>
+    optionNames().some((name) => flag === `--${name}` && !option(name).isSwitch);
+  const found = argv.find((argument, at) => /^-[^-]/.test(argument) && !takesValue(argv[at - 1]));
+  if (found !== undefined) reject(`Unknown option '${found}': options start with two dashes`);
 }
 
 function optionNames(): OptionName[] {

@@ -285,3 +285,10 @@ test('--etcd-listen can be repeated, binds keyspaces, and needs ports of its own
     );
   }
 });
+
+test('a flag with one dash is named whole, not as a group of short options', () => {
+  assert.match(
+    refusal(() => parseConfig(['-name=node0'], {})),
+    /^Unknown option '-name=node0': options start with two dashes/,
+  );
+});
