@@ -123,13 +123,17 @@ function asWritten(name: OptionName, value: string): string {
 }
 
 function parseFlags(argv: readonly string[]): Readonly<Record<string, unknown>> {
-  rejectSingleDash(argv);
   const options = Object.fromEntries(
     optionNames().map((name) => {
       const { isSwitch, isRepeatable: multiple = false } = option(name);
       return [name, { type: isSwitch ? 'boolean' : 'string', multiple }] as const;
     }),
   );
+  // parseArgs would split `-name=node0` into one short option for each character.
+  const takesValue = (flag = ''): boolean =>
+    flag.startsWith('--') && options[flag.slice(2)]?.type === 'string';
+  const oneDash = argv.find((argument, at) => /^-[^-]/.test(argument) && !takesValue(argv[at - 1]));
+  if (oneDash !== undefined) reject(`Unknown option '${oneDash}': options start with two dashes`);
   try {
     return parseArgs({ args: [...argv], options, strict: true, allowPositionals: false }).values;
   } catch (error) {
@@ -137,14 +141,6 @@ function parseFlags(argv: readonly string[]): Readonly<Record<string, unknown>> 
     const text = error instanceof Error ? (error.message.split('. ')[0] ?? '') : String(error);
     return reject(`${text}: see --help for all options`);
   }
-}
-
-/** parseArgs would split `-name=node0` into one short option for each character. */
-function rejectSingleDash(argv: readonly string[]): void {
-  const takesValue = (flag: string | undefined): boolean =>
-    optionNames().some((name) => flag === `--${name}` && !option(name).isSwitch);
-  const found = argv.find((argument, at) => /^-[^-]/.test(argument) && !takesValue(argv[at - 1]));
-  if (found !== undefined) reject(`Unknown option '${found}': options start with two dashes`);
 }
 
 function optionNames(): OptionName[] {
