@@ -80,7 +80,12 @@ test('a complete restore', async (t) => {
 
   await t.test('changes nothing if a name is taken, or another keyspace has keys', async () => {
     await target.create('k');
-    const taken = { code: 'PRECONDITION_FAILED', text: /already has a keyspace k\. Restore/ };
+    const taken = {
+      code: 'PRECONDITION_FAILED',
+      text:
+        'The cluster already has a keyspace k. Restore beside it with --keyspace k --as NEW, ' +
+        'replace it with --keyspace k --replace, or delete it with `mkv keyspace delete k`',
+    };
     for (const dryRun of [true, false]) await assert.rejects(target.restore({ dryRun }), taken);
     await target.remove('k');
     await target.create('other');
