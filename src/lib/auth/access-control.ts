@@ -28,7 +28,7 @@ export interface ClientConnection {
   credentialOf(authorization: string | undefined): Credential;
   /** A certificate that is not `current` needs a reconnect. Any token counts as `current`. */
   certificateState(authorization?: string): CertificateState;
-  /** The wall time by which an accepted certificate becomes `outdated`. */
+  /** The wall time by which a certificate that the cluster accepts becomes `outdated`. */
   readonly outdatedAt?: number;
   /**
    * Returns a credential that another verifier checks. A verdict on a certificate becomes the
@@ -51,8 +51,6 @@ const BEARER = /^bearer +(\S+)$/i;
 const AUTHORIZATION_LENGTH_MAX = 'Bearer '.length + TOKEN_LENGTH_MAX;
 /** A rejected service account token is verified again after this time, as the keys may change. */
 const REJECTION_KEPT_MS = 1000;
-
-/** A certificate is outdated this long before it expires, or after half of its remaining time. */
 const OUTDATED_MS = 60_000;
 
 const UNCHECKED: Claim = { type: 'unchecked' };
@@ -184,14 +182,18 @@ export class AccessControl {
   }
 }
 
+/** A certificate is outdated a minute before it expires, or after half of its remaining time. */
+export function outdatedAtOf(expiresAt: number, clock: Clock): number {
+  return expiresAt - Math.min(OUTDATED_MS, (expiresAt - clock.wallNow()) / 2);
+}
+
 function trackCertificate(
   claim: Claim,
   clock: Clock,
 ): Pick<ClientConnection, 'certificateState' | 'outdatedAt'> {
   if (claim.type === 'denial' && claim !== MISSING) return { certificateState: () => 'rejected' };
   if (claim.type !== 'proof') return { certificateState: () => 'current' };
-  const { expiresAt } = claim;
-  const outdatedAt = expiresAt - Math.min(OUTDATED_MS, (expiresAt - clock.wallNow()) / 2);
+  const outdatedAt = outdatedAtOf(claim.expiresAt, clock);
   const isCurrent = (): boolean => clock.wallNow() < outdatedAt && claim.isTrusted();
   return { outdatedAt, certificateState: () => (isCurrent() ? 'current' : 'outdated') };
 }

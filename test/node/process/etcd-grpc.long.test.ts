@@ -665,13 +665,16 @@ test('a client whose certificate is outdated is told to connect again, and not d
 });
 
 test('an unused connection is told to connect again before its certificate expires', async () => {
+  const { issue } = await addTenant('expiring');
   const notAfter = Date.now() + 6_000;
-  const session = connectRaw(await authority.issue('matrixkv://process-test/admin', { notAfter }));
-  let hasGoaway = false;
-  session.once('goaway', () => {
-    hasGoaway = true;
-  });
-  await until({ what: 'GOAWAY', withinMs: 20_000 }, () => (hasGoaway ? '' : 'the frame'));
+  const sessions = {
+    cluster: connectRaw(await authority.issue('matrixkv://process-test/admin', { notAfter })),
+    keyspace: connectRaw(await issue('root', { notAfter })),
+  };
+  const waiting = new Set(Object.keys(sessions));
+  for (const [name, session] of Object.entries(sessions))
+    session.once('goaway', () => waiting.delete(name));
+  await until({ what: 'GOAWAY', withinMs: 20_000 }, () => [...waiting].join(' and '));
 });
 
 test('a shutdown ends the streams with the status that makes clients move on', async () => {

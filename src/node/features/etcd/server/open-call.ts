@@ -1,15 +1,16 @@
 // Builds an `EtcdCall` from the headers and the socket of a request, for gRPC and for JSON.
 
-import type {
-  AccessControl,
-  CertificateState,
-  ClientConnection,
+import {
+  type AccessControl,
+  type CertificateState,
+  type ClientConnection,
+  outdatedAtOf,
 } from '../../../../lib/auth/access-control.ts';
 import type { ClientSocket } from '../../../../lib/auth/caller.ts';
 import type { Credential } from '../../../../lib/auth/credential.ts';
 import { authorizeKeyspace } from '../../../../lib/auth/keyspace-access.ts';
 import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
-import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { type Clock, parseTime } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { type Certificate, commonNameOf } from '../../../../lib/tls/client-authority.ts';
 import { type Headers, headerOf } from '../../../server/routes/route.ts';
@@ -96,9 +97,14 @@ export class CallOpener {
     return this.#connectionOf(socket).client.certificateState(authorizationOf(headers));
   }
 
-  /** When the client's certificate becomes outdated. Undefined without an accepted certificate. */
+  /** When the client's certificate becomes outdated. Undefined if it is absent or has expired. */
   outdatedAtOf(socket: EtcdSocket): number | undefined {
-    return this.#connectionOf(socket).client.outdatedAt;
+    const { clock } = this.#options;
+    const { client, foreign } = this.#connectionOf(socket);
+    if (foreign === undefined) return client.outdatedAt;
+    // A keyspace verifies its certificates only in a call, but an unused connection must close too.
+    const expiresAt = parseTime(foreign.certificate.validTo) ?? 0;
+    return expiresAt > clock.wallNow() ? outdatedAtOf(expiresAt, clock) : undefined;
   }
 
   /** Throws INVALID_ARGUMENT for an invalid name. */
