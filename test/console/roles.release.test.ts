@@ -4,8 +4,10 @@
 import assert from 'node:assert/strict';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { Browser, Page } from 'playwright-core';
+import type { Shard } from '../../src/lib/api/admin/cluster.ts';
 import { call } from '../harness/http-calls.ts';
 import { PlainNodes } from '../harness/plain-nodes.ts';
+import { until } from '../harness/until.ts';
 import {
   card,
   click,
@@ -62,9 +64,32 @@ describe('The console of a cluster with separate roles', { skip, timeout: 600_00
     await untilText(card(page, 'Details'), 'this node holds no data');
   });
 
+  test('lists the other keyspaces while one is unavailable', async () => {
+    const names = ['a', 'b', 'c', 'd'];
+    for (const name of names) {
+      const body = JSON.stringify({ name });
+      const created = await call(`${nodes.url(1)}/v1/keyspaces`, { method: 'POST', body });
+      assert.equal(created.status, 201, created.body);
+    }
+    await until({ what: 'both data nodes have keyspaces', withinMs: PATIENCE_MS }, async () => {
+      const { body } = await call(`${nodes.url(0)}/v1/shards`);
+      const shards: Shard[] = JSON.parse(body).shards;
+      const settled = shards.filter(({ keyspace, replicas }) => keyspace && replicas.length === 1);
+      return new Set(settled.map(({ leaderStoreId }) => leaderStoreId)).size === 2 ? '' : body;
+    });
+    await nodes.kill(2);
+    await page.goto(`${nodes.url(0)}/console/#/keyspaces`);
+    const listed: string[] = [];
+    for (const title of ['Unavailable keyspaces', 'Available keyspaces']) {
+      const cells = card(page, title).locator('td:first-child');
+      await cells.first().waitFor();
+      listed.push(...(await cells.allTextContents()));
+    }
+    assert.deepEqual(listed.sort(), names);
+  });
+
   test('starts and cancels a drain', async () => {
     // Prophet does not finish the drain of a disconnected store until it is down, after 5 minutes.
-    await nodes.kill(2);
     await follow(page, 'Nodes');
     await follow(page, 'node2');
     await untilText(page.locator('.page-header'), 'Disconnected');

@@ -1,6 +1,7 @@
 // Reads the status of keyspaces, and their keys through etcd's JSON gateway.
 
 import type { Keyspace } from '../../lib/api/admin/cluster.ts';
+import type { KeyspaceSurvey } from '../../lib/api/keyspace/keyspace-service.ts';
 import { type Bytes, base64Bytes, toBase64 } from '../model/bytes.ts';
 import { rangeOfPage } from '../model/key-range.ts';
 import type { PollSource } from '../model/poller.ts';
@@ -27,10 +28,10 @@ interface KeyValue {
 /** A zero byte in base64. To etcd it is the lowest key, and as a range end it means no limit. */
 const ZERO = 'AA==';
 
-export const KEYSPACES: PollSource<readonly Keyspace[]> = {
-  load: async () => (await request<{ keyspaces: Keyspace[] }>('keyspaces')).keyspaces,
+export const KEYSPACES: PollSource<KeyspaceSurvey> = {
+  load: () => request('keyspaces?partial=true'),
   // Poll many keyspaces less often, because the node asks a quorum of each one.
-  intervalMs: (keyspaces) => Math.max(3_000, 100 * (keyspaces?.length ?? 0)),
+  intervalMs: (survey) => Math.max(3_000, 100 * (survey?.keyspaces.length ?? 0)),
 };
 
 export function readKeyspace(name: string): Promise<Keyspace> {

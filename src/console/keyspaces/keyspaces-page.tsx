@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks';
 import { type KeyspaceUsage, usageOf } from '../../lib/api/admin/activity.ts';
 import type { Keyspace } from '../../lib/api/admin/cluster.ts';
 import { describeFull, selectFull } from '../../lib/api/keyspace/keyspace-fullness.ts';
+import type { UnavailableKeyspace } from '../../lib/api/keyspace/keyspace-service.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { KEYSPACES } from '../api/keyspaces-api.ts';
 import { coversKeyspace } from '../model/access.ts';
@@ -22,6 +23,12 @@ const PHASES = {
   deleting: { tone: 'neutral', label: 'Deleting' },
 } as const;
 
+const SHARD: Column<{ readonly shardId: number }> = {
+  title: 'Shard',
+  cell: ({ shardId }) => <a href={`#/shards/${shardId}`}>{shardId}</a>,
+  class: 'number optional',
+};
+
 const COLUMNS: readonly Column<Keyspace>[] = [
   { title: 'Keyspace', cell: ({ name }) => <KeyspaceLink name={name} /> },
   { title: 'State', cell: (keyspace) => <State keyspace={keyspace} />, class: 'secondary' },
@@ -29,11 +36,13 @@ const COLUMNS: readonly Column<Keyspace>[] = [
   { title: 'Keys', cell: ({ keys }) => formatCount(keys), class: 'number' },
   { title: 'Leases', cell: ({ leases }) => formatCount(leases), class: 'number optional' },
   { title: 'Revision', cell: ({ revision }) => revision, class: 'number optional' },
-  {
-    title: 'Shard',
-    cell: ({ shardId }) => <a href={`#/shards/${shardId}`}>{shardId}</a>,
-    class: 'number optional',
-  },
+  SHARD,
+];
+
+const UNAVAILABLE_COLUMNS: readonly Column<UnavailableKeyspace>[] = [
+  { title: 'Keyspace', cell: ({ name }) => name },
+  { title: 'Reason', cell: ({ reason }) => <Status tone="critical" label={reason} /> },
+  SHARD,
 ];
 
 /** The resources that a keyspace uses, summed over all nodes. */
@@ -51,7 +60,8 @@ const ORDERS: readonly Order[] = ['Name', 'Requests/s', 'Thread time', 'Memory',
 
 export function KeyspacesPage() {
   const { canMonitor, keyspaces: own } = useSession().access;
-  const { data, error, isStale } = usePoll(KEYSPACES, canMonitor);
+  const { data: survey, error, isStale } = usePoll(KEYSPACES, canMonitor);
+  const { keyspaces: data, unavailable = [] } = survey ?? {};
   const { traffic } = useSession();
   const [order, setOrder] = useState<Order>('Name');
   const stats = traffic.isStale ? undefined : traffic.data?.stats;
@@ -67,8 +77,13 @@ export function KeyspacesPage() {
     <>
       <PageHeader title="Keyspaces" />
       <FullNotices keyspaces={data ?? []} />
+      {unavailable.length > 0 && (
+        <Card title="Unavailable keyspaces" isStale={isStale}>
+          <Table columns={UNAVAILABLE_COLUMNS} rows={unavailable} keyOf={({ name }) => name} />
+        </Card>
+      )}
       <Card
-        title={canMonitor ? 'All keyspaces' : 'Your keyspaces'}
+        title={canMonitor ? 'Available keyspaces' : 'Your keyspaces'}
         aside={aside}
         isStale={isStale && !!data}
       >
@@ -76,7 +91,11 @@ export function KeyspacesPage() {
         {canMonitor && data === undefined && <Pending error={error} />}
         {data?.length === 0 && (
           <Empty title="No keyspaces">
-            Create one with <code>mkv keyspace create</code>.
+            {unavailable.length === 0 && (
+              <>
+                Create one with <code>mkv keyspace create</code>.
+              </>
+            )}
           </Empty>
         )}
         {!!data?.length && (
