@@ -11,13 +11,13 @@ set -euo pipefail
 
 usage() { sed -n '2,9s/^# \{0,1\}//p' "$0" >&2; exit 2; }
 
-name='' lost='' namespace='' yes='' plan='' options=()
+name='' lost='' namespace='' yes='' plan='' accept_empty=''
 while [ $# -gt 0 ]; do
   case $1 in
     -n | --namespace) namespace=${2:?$1 requires a namespace}; shift ;;
     --lost) lost=${2:?--lost requires pod names}; shift ;;
     --plan) plan=${2:?--plan requires a file}; shift ;;
-    --accept-empty) options+=(--accept-empty) ;;
+    --accept-empty) accept_empty=1 ;;
     --yes) yes=1 ;;
     -*) usage ;;
     *) [ -z "$name" ] || usage; name=$1 ;;
@@ -174,7 +174,7 @@ if [ -z "$plan" ]; then
     copy to "$first" "$folder/report" "/tmp/$pod.report"
   done
   log 'Recovery plan'
-  inside "$first" mkv recover plan "${files[@]}" --prophet "$members" --lost "$lost" "${options[@]}" \
+  inside "$first" mkv recover plan "${files[@]}" --prophet "$members" --lost "$lost" ${accept_empty:+--accept-empty} \
     --to /tmp/the.plan </dev/null | tee "$folder/said" | sed "/The plan is in .tmp/d"
   cluster_id=$(sed -n 's/^Cluster .* goes on as \(.*\)$/\1/p' "$folder/said")
   [ -n "$cluster_id" ]
