@@ -2,10 +2,12 @@
 // fail by itself. Only routes of the `monitor` permission are read, which return no secrets.
 
 import { forEachConcurrently } from '../../lib/backup/tasks/task-group.ts';
+import { SystemClock } from '../../lib/kernel/clock.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
 import { Api } from '../http/api.ts';
 import { isHttps, type Target } from '../http/endpoints.ts';
 import { HttpCaller } from '../http/http-caller.ts';
+import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 
 export interface Bundle {
   readonly files: { readonly name: string; readonly data: string }[];
@@ -18,7 +20,6 @@ const CLUSTER_FILES = {
   'status.json': '/v1/cluster',
   'stores.json': '/v1/stores',
   'shards.json': '/v1/shards',
-  'keyspaces.json': '/v1/keyspaces',
   'events.json': '/v1/events?limit=1000',
   'stats.json': '/v1/stats',
 };
@@ -35,20 +36,26 @@ const CONCURRENT_NODES = 8;
 
 export async function collectBundle(target: BundleTarget): Promise<Bundle> {
   const bundle: Bundle = { files: [], failures: [] };
+  const addFile = async (name: string, read: Promise<string>): Promise<void> => {
+    try {
+      const text = await read;
+      bundle.files.push({ name, data: name.endsWith('.json') ? withoutKeys(text) : text });
+    } catch (error) {
+      bundle.failures.push({ name, error });
+    }
+  };
   const add = (folder: string, from: BundleTarget, paths: Record<string, string>) => {
     const caller = new HttpCaller(from);
-    const reads = Object.entries(paths).map(async ([file, path]) => {
-      const name = `${folder}/${file}`;
-      try {
-        const text = Buffer.from((await caller.call({ method: 'GET', path })).body).toString();
-        bundle.files.push({ name, data: file.endsWith('.json') ? withoutKeys(text) : text });
-      } catch (error) {
-        bundle.failures.push({ name, error });
-      }
-    });
-    return Promise.all(reads);
+    const read = async (path: string): Promise<string> =>
+      Buffer.from((await caller.call({ method: 'GET', path })).body).toString();
+    const entries = Object.entries(paths);
+    return Promise.all(entries.map(([file, path]) => addFile(`${folder}/${file}`, read(path))));
   };
-  const [nodes] = await Promise.all([findNodes(target), add('cluster', target, CLUSTER_FILES)]);
+  const [nodes] = await Promise.all([
+    findNodes(target),
+    add('cluster', target, CLUSTER_FILES),
+    addFile('cluster/keyspaces.json', readKeyspaces(target)),
+  ]);
   const tasks = { items: nodes, tasksMax: CONCURRENT_NODES, signal: undefined };
   await forEachConcurrently(tasks, async ([name, url]) => {
     await add(`nodes/${name}`, { ...target, endpoints: [url], origin: 'given' }, NODE_FILES);
@@ -59,6 +66,13 @@ export async function collectBundle(target: BundleTarget): Promise<Bundle> {
 export function describeFailures({ failures }: Bundle): string {
   const lines = failures.map(({ name, error }) => `${name}: ${messageOf(error)}\n`);
   return lines.sort().join('');
+}
+
+/** Unlike the plain list, the survey succeeds while a keyspace is unavailable. */
+async function readKeyspaces(target: BundleTarget): Promise<string> {
+  const clock = new SystemClock();
+  const limit = { deadline: clock.now() + target.timeoutMs };
+  return JSON.stringify(await httpKeyspaceService(target, clock).survey(limit));
 }
 
 /** The URL of each node by its name. Without a quorum, only the given endpoints are known. */

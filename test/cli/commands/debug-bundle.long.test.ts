@@ -3,9 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { CATALOG_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { call } from '../../harness/http-calls.ts';
 import { MKV, mkv } from '../../harness/local-cluster.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
+import { until } from '../../harness/until.ts';
 
 /** The content of one file or folder, as the system's tar reads it. */
 const read = (archive: Buffer, path = '') =>
@@ -54,4 +57,25 @@ test('mkv debug bundle', async (t) => {
     assert.equal((await mkv(...bundle, empty)).code, 3);
     assert.ok(!existsSync(empty));
   });
+});
+
+test('mkv debug bundle names a keyspace that is unavailable', async (t) => {
+  const nodes = await PlainNodes.prepare({ nodes: 2 });
+  t.after(() => nodes.close());
+  const shared = ['--initial-prophet', `node0=${nodes.peerAddress(0)}`, '--max-replicas', '1'];
+  await nodes.start(0, ...shared, '--roles', 'prophet');
+  await nodes.start(1, ...shared, '--roles', 'data');
+  await nodes.untilReady([0, 1], 60_000);
+  const endpoint = ['-e', nodes.url(0)];
+  assert.equal((await mkv(...endpoint, 'keyspace', 'create', 'lost')).code, 0);
+  // Before cluster version 16, the list of keyspaces needs their shards.
+  await until({ what: 'the version is raised', withinMs: 60_000 }, async () => {
+    const { clusterVersion } = JSON.parse((await call(`${nodes.url(0)}/v1/cluster`)).body);
+    return clusterVersion >= CATALOG_VERSION ? '' : `it is ${clusterVersion}`;
+  });
+  await nodes.kill(1);
+  const args = [MKV, ...endpoint, 'debug', 'bundle', '-', '--timeout', '5s'];
+  const archive = execFileSync(process.execPath, args, { stdio: 'pipe' });
+  const { unavailable } = JSON.parse(read(archive, '/cluster/keyspaces.json'));
+  assert.equal(unavailable[0].name, 'lost');
 });
