@@ -146,7 +146,7 @@ spec:
                 backup:
                   type: string
                   maxLength: 128
-                  description: The name of the backup. Defaults to the one that the cluster has begun to restore, or else the newest. Required if the location holds backups of several cluster IDs.
+                  description: The name of the backup. Defaults to the one that the cluster has begun to restore, or else the newest. Required if the location holds backups of several clusters. The restore of a keyspace prefers those of its own cluster, except with at set to latest.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9][-A-Za-z0-9._:]*$')
                       message: 'must be a name from `mkv backup list`'
@@ -205,7 +205,7 @@ spec:
                   minimum: 0
                   maximum: 9007199254740991
                   description: All restored keys get a version above this one. Required if the clock is behind the backup.
-                skipUsers: {type: boolean, default: false, description: 'Restores only the keys, without the users, roles and tokens.'}
+                skipUsers: {type: boolean, default: false, description: 'Omits the users, roles and tokens of the cluster. Each keyspace still gets its own users back.'}
                 pod:
                   type: object
                   description: The resources, scheduling and metadata of the pod that runs mkv.
@@ -285,7 +285,7 @@ spec:
                   properties:
                     job: {type: string, maxLength: 253, description: The name of the Job.}
                     time: {type: string, format: date-time, description: When it failed.}
-                    reason: {type: string, maxLength: 1024, description: 'AlreadyRestored, CommandFailed, PodNotStarted, or the reason of the Job, such as DeadlineExceeded.'}
+                    reason: {type: string, maxLength: 1024, description: 'AlreadyRestored, CommandFailed, PodFailed, PodNotStarted, ResultLost, or the reason of the Job, such as DeadlineExceeded.'}
                     message: {type: string, maxLength: 32768, description: The cause.}
                 conditions:
                   type: array

@@ -86,10 +86,11 @@ export async function reconcileResource(
     const conflictOf = (live: KubeObject): string =>
       isWorkloadOf(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
     if (planned.write !== undefined) await writeObject(planned.write, { kube, conflictOf });
-    for (const { object, metadata } of planned.patches ?? []) {
+    for (const { object, metadata, spec } of planned.patches ?? []) {
       const { resourceVersion } = object.metadata;
       await kube.patch(kindOf(object), keyOf(object), {
         metadata: { ...metadata, resourceVersion },
+        ...(spec && { spec }),
       });
     }
     for (const job of planned.deleteJobs ?? []) await deleteObject(kube, job);

@@ -7,9 +7,10 @@ import { controllerOf, referenceTo } from '../cluster/ownership.ts';
 import { clusterKeyOf, clusterNameOf } from '../cluster/spec-fields.ts';
 import { isCrossNamespace } from '../keyspace/stored-name.ts';
 import type { ConfigMap, Job, KubeObject, ObjectMeta, Pod } from '../kube/objects.ts';
+import { covers } from '../objects/is-covered.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { isWorkloadOf, tenantNameOf } from './names.ts';
-import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
+import { isContinuous, keyspaceNameOf, type MatrixKVBackup, type Resource } from './resources.ts';
 
 export interface BackupWorld<R extends Resource = Resource> {
   readonly resource: R;
@@ -37,16 +38,17 @@ export interface BackupWorld<R extends Resource = Resource> {
 
 export interface BackupPlan<R extends Resource = Resource> {
   readonly write?: KubeObject | undefined;
-  readonly patches?: readonly MetadataPatch[];
+  readonly patches?: readonly ObjectPatch[];
   readonly deleteJobs?: readonly Job[];
   readonly status: NonNullable<R['status']>;
   /** Undefined if only a change of an object needs another reconcile. */
   readonly requeueAfterMs: number | undefined;
 }
 
-export interface MetadataPatch {
+export interface ObjectPatch {
   readonly object: KubeObject;
-  readonly metadata: Pick<ObjectMeta, 'annotations' | 'ownerReferences'>;
+  readonly metadata?: Pick<ObjectMeta, 'annotations' | 'ownerReferences'>;
+  readonly spec?: JsonObject;
 }
 
 /** Polls, because no watch reports an overdue pod, or the end of a name conflict or rejection. */
@@ -57,7 +59,7 @@ export function ownWorkloadOf({ workload, resource }: BackupWorld): KubeObject |
 }
 
 /** Adopts orphaned Jobs with a patch. An apply could fail on a Job's immutable pod template. */
-export function adopt(jobs: readonly Job[], owner: KubeObject): readonly MetadataPatch[] {
+export function adopt(jobs: readonly Job[], owner: KubeObject): readonly ObjectPatch[] {
   const reference = { ...referenceTo(owner), controller: true };
   return jobs
     .filter((job) => controllerOf(job) === undefined && !job.metadata.deletionTimestamp)
@@ -65,6 +67,14 @@ export function adopt(jobs: readonly Job[], owner: KubeObject): readonly Metadat
       object,
       metadata: { ownerReferences: [...(object.metadata.ownerReferences ?? []), reference] },
     }));
+}
+
+/** Applies `spec.suspend` while the operator cannot write the whole workload. */
+export function suspendWorkload(world: BackupWorld<MatrixKVBackup>): readonly ObjectPatch[] {
+  const object = ownWorkloadOf(world);
+  if (object === undefined || world.resource.spec['suspend'] !== true) return [];
+  const spec = isContinuous(world.resource) ? { replicas: 0 } : { suspend: true };
+  return covers(object, { spec }) ? [] : [{ object, spec }];
 }
 
 /** Why the operator cannot write the workload. */

@@ -16,6 +16,7 @@ import {
   blockerOf,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
+  suspendWorkload,
 } from './backup-world.ts';
 import {
   cannotStart,
@@ -68,7 +69,8 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   if (typeof spec === 'string') {
     const invalid = yes('InvalidSpec', spec);
     const findings = { Ready: no('InvalidSpec', spec), Stale: invalid, Stalled: invalid };
-    return { status: statusWith(findings), requeueAfterMs: undefined };
+    const patches = suspendWorkload(world);
+    return { patches, status: statusWith(findings), requeueAfterMs: undefined };
   }
   const activeJobs = jobs.filter((job) => outcomeOf(job, world).state === 'active');
   const createdAt = resource.metadata.creationTimestamp;
@@ -80,7 +82,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   const isStalled = ready.reason === 'BackupFailed' && activeJobs.length === 0;
   return {
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
-    patches: cronJob ? adopt(jobs, cronJob) : [],
+    patches: [...(desired ? [] : suspendWorkload(world)), ...(cronJob ? adopt(jobs, cronJob) : [])],
     deleteJobs: [
       ...superseded,
       ...jobs.filter((job) => isStuck(job, world) || hasLostPod(job, world)),

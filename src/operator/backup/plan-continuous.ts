@@ -12,6 +12,7 @@ import {
   blockerOf,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
+  suspendWorkload,
 } from './backup-world.ts';
 import { causeOf, timeOf } from './job-outcome.ts';
 import { MKV_CONTAINER } from './mkv-pod.ts';
@@ -48,6 +49,7 @@ export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
   };
   return {
     write,
+    patches: desired ? [] : suspendWorkload(world),
     status: {
       observedGeneration: resource.metadata.generation ?? 0,
       conditions: withTimes(findings, { resource, now }),

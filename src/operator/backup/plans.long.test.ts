@@ -558,6 +558,17 @@ test('a continuous backup restarts with a renewed certificate, and stops when su
   assert.equal(conditionOf(suspended, 'Stale')?.status, 'False');
 });
 
+test('a continuous backup stops when suspended, even if its keyspace is gone', () => {
+  const { write: workload } = planContinuous(tenantWorld(CONTINUOUS));
+  const patchesOf = (suspend: boolean, live = workload) => {
+    const world = tenantWorld({ ...CONTINUOUS, suspend }, { workload: live, tenant: undefined });
+    return planContinuous(world).patches;
+  };
+  assert.deepEqual(patchesOf(true), [{ object: workload, spec: { replicas: 0 } }]);
+  assert.deepEqual(patchesOf(false), []);
+  assert.deepEqual(patchesOf(true, { ...Object(workload), spec: { replicas: 0 } }), []);
+});
+
 test('a continuous backup is stale with the cause of its crash, until it has run for a minute', () => {
   const { write: workload } = planContinuous(tenantWorld(CONTINUOUS));
   const lastState = { terminated: { exitCode: 8, message: 'Access denied' } };

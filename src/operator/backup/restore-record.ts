@@ -4,13 +4,13 @@
 import { parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 import { text } from '../cluster/spec-fields.ts';
 import { hashOf } from '../objects/hash.ts';
-import type { MetadataPatch } from './backup-world.ts';
+import type { ObjectPatch } from './backup-world.ts';
 import { backupIn } from './job-outcome.ts';
 import type { MatrixKVRestore, Success } from './resources.ts';
 
 const ANNOTATION = 'matrixkv.io/restored';
 
-export function recordResult(resource: MatrixKVRestore): readonly MetadataPatch[] {
+export function recordResult(resource: MatrixKVRestore): readonly ObjectPatch[] {
   const { restored } = resource.status ?? {};
   if (restored === undefined || recordedResultOf(resource) !== undefined) return [];
   const annotations = {

@@ -43,9 +43,9 @@ spec:
             # The CronJob is NAME-backup, and its name may have 52 characters.
             - rule: self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 45
               message: 'metadata.name must have at most 45 characters from a-z, 0-9 and -'
-            - rule: self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.lastBackup)
+            - rule: self.spec.cluster == oldSelf.spec.cluster || (!has(self.spec.continuous) && (!has(oldSelf.status) || !has(oldSelf.status.lastBackup)))
               fieldPath: .spec.cluster
-              message: 'is immutable after the first backup: create another MatrixKVBackup, with its own destination'
+              message: 'is immutable after the first backup, and with continuous: create another MatrixKVBackup, with its own destination'
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -66,7 +66,7 @@ spec:
                 cluster:
                   type: string
                   maxLength: 40
-                  description: The MatrixKVCluster to back up. Immutable after the first backup.
+                  description: The MatrixKVCluster to back up. Immutable after the first backup, and with continuous.
                   x-kubernetes-validations:
                     - rule: self.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: 'must be the name of a MatrixKVCluster in the same namespace'
@@ -228,7 +228,7 @@ spec:
                   minimum: 1
                   maximum: 100000
                   default: 7
-                  description: The number of backups to keep. Each successful run deletes the older ones of this cluster.
+                  description: The number of backups to keep. Each successful run deletes the older ones of this cluster. With keyspace or continuous, the number applies to each keyspace.
                 rate:
                   type: string
                   maxLength: 16
@@ -306,7 +306,7 @@ spec:
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes. It is -1 until the operator has seen the resource.}
                 lastBackup:
                   type: object
-                  description: The most recent successful backup.
+                  description: The most recent successful backup. A continuous backup has none.
                   properties:
                     job: {type: string, maxLength: 253, description: The name of the Job.}
                     completedAt: {type: string, format: date-time, description: When the Job completed.}
@@ -318,11 +318,11 @@ spec:
                     missingKeyspaces: {type: array, maxItems: 10, items: {type: string, maxLength: 253}, description: The first ten missing keyspaces.}
                 lastFailure:
                   type: object
-                  description: The most recent failure. It stays after a later success.
+                  description: The most recent failure. It stays after a later success. A continuous backup has none.
                   properties:
                     job: {type: string, maxLength: 253, description: The name of the Job.}
                     time: {type: string, format: date-time, description: When it failed.}
-                    reason: {type: string, maxLength: 1024, description: 'CommandFailed, PodNotStarted, or the reason of the Job, such as DeadlineExceeded.'}
+                    reason: {type: string, maxLength: 1024, description: 'CommandFailed, PodFailed, PodNotStarted, or the reason of the Job, such as DeadlineExceeded.'}
                     message: {type: string, maxLength: 32768, description: The cause.}
                 conditions:
                   type: array
@@ -334,7 +334,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Stale, Stalled after a failure, or Incomplete while the last backup lacks keyspaces.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Stale, Stalled after a failure, or Incomplete while the last backup lacks native keys or keyspaces.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}
