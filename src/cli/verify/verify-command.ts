@@ -77,6 +77,7 @@ That is the register workload. --workload selects others, which run concurrently
   lock        clients increment a counter under a lock; no update may be lost
   mirror      watches must report each write once, in order per key
   counter     increments must count exactly once; a touched key must not expire early
+  reads       clients compete to book a room; each read must see one whole booking or none
 They split the shards at mkv-verify/x/ and mkv-verify/y/, which is permanent and needs admin, and
 also use keys after these borders. Without admin, they run on the existing shards.
 
