@@ -130,7 +130,7 @@ function salvage(
   );
   const older = groups
     .filter(({ canElect }) => !canElect)
-    // The shard that was split off has no voter left.
+    // These replicas lack the writes after the split. Zero voters make the plan warn of that.
     .flatMap((group) => group.others.map((newest) => ({ ...group, newest, votersLeft: 0 })))
     .filter(({ newest }) => newest.replica.absorbed === undefined)
     .sort((a, b) => (b.newest.replica.lastVersion ?? 0) - (a.newest.replica.lastVersion ?? 0));

@@ -70,7 +70,7 @@ export class Response {
     return bytes;
   }
 
-  /** Drops everything, and returns the number of unreported bytes. */
+  /** Drops all unsent data. Returns the bytes that `takeReport` has not reported as freed. */
   discard(): number {
     const bytes = this.#freedBytes + this.#offset + this.#queuedBytes;
     this.headers = undefined;

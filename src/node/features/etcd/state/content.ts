@@ -1,5 +1,5 @@
-// The keys, history and leases of a keyspace. While it is replaced, a keyspace has two contents
-// (ADR 0073). The machine stores how far each one has got, and passes that in.
+// The keys, history and leases of a keyspace. During a replacement, a keyspace has two contents
+// (ADR 0073). The machine stores each one's revision and counters (`Progress`), and passes them in.
 
 import { EMPTY, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';

@@ -100,7 +100,7 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
   }
 
   #visitReplicas(): void {
-    // A replica may have moved to another node.
+    // Reset first, so that a replica that has left this node leaves no stale values.
     for (const account of this.#accounts.values()) {
       account.memoryBytes = 0;
       account.fullness = undefined;

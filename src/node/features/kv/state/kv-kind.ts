@@ -18,7 +18,7 @@ import { decodeRestoreCommand } from './restore/restore-commands.ts';
 import { decodeShardCommand, entriesOf } from './shard-command.ts';
 import { ValueMetadataCache } from './value-metadata-cache.ts';
 
-/** `clock` is the node's local clock. Only a leader's timestamps depend on it. */
+/** `clock` is the node's own, for a leader's timestamps and for remaining TTLs. */
 export function kvKind(clock: Pick<Clock, 'now'>): ShardKind<KvMachine> {
   const metadata = new ValueMetadataCache();
   return {
