@@ -85,7 +85,7 @@ export async function reconcileResource(
     planned = plan(world);
     const conflictOf = (live: KubeObject): string =>
       isWorkloadOf(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
-    if (planned.write !== undefined) await writeObject(planned.write, { kube, conflictOf });
+    // The patches come first, so that a suspension holds even if the write is rejected.
     for (const { object, metadata, spec } of planned.patches ?? []) {
       const { resourceVersion } = object.metadata;
       await kube.patch(kindOf(object), keyOf(object), {
@@ -93,6 +93,7 @@ export async function reconcileResource(
         ...(spec && { spec }),
       });
     }
+    if (planned.write !== undefined) await writeObject(planned.write, { kube, conflictOf });
     for (const job of planned.deleteJobs ?? []) await deleteObject(kube, job);
   } catch (error) {
     // The status shows a rejection, such as a missing permission. The queue retries other errors.

@@ -69,7 +69,7 @@ export function adopt(jobs: readonly Job[], owner: KubeObject): readonly ObjectP
     }));
 }
 
-/** Applies `spec.suspend` while the operator cannot write the whole workload. */
+/** Applies `spec.suspend` separately, because the operator may be unable to write the workload. */
 export function suspendWorkload(world: BackupWorld<MatrixKVBackup>): readonly ObjectPatch[] {
   const object = ownWorkloadOf(world);
   if (object === undefined || world.resource.spec['suspend'] !== true) return [];

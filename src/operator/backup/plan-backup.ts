@@ -82,7 +82,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   const isStalled = ready.reason === 'BackupFailed' && activeJobs.length === 0;
   return {
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
-    patches: [...(desired ? [] : suspendWorkload(world)), ...(cronJob ? adopt(jobs, cronJob) : [])],
+    patches: [...suspendWorkload(world), ...(cronJob ? adopt(jobs, cronJob) : [])],
     deleteJobs: [
       ...superseded,
       ...jobs.filter((job) => isStuck(job, world) || hasLostPod(job, world)),

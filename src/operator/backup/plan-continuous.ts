@@ -49,7 +49,7 @@ export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
   };
   return {
     write,
-    patches: desired ? [] : suspendWorkload(world),
+    patches: suspendWorkload(world),
     status: {
       observedGeneration: resource.metadata.generation ?? 0,
       conditions: withTimes(findings, { resource, now }),

@@ -57,7 +57,7 @@ suite('Backups and restores on a control plane', { skip: kube.skip || kubectl.sk
     test('the last backup outlives its Job and the operator', keepLastBackup);
     test('an incomplete backup is recorded, and not retried', recordIncomplete);
     test('the CronJob follows the resource and the cluster', followChanges);
-    test('a schedule can be suspended while its cluster is missing', suspendWithoutCluster);
+    test('a schedule can be suspended while its CronJob cannot be written', suspendWhileBlocked);
     test('the deadline ends a run whose pod cannot start, and the cause remains', missDeadline);
     test('a corrected spec replaces a Job that cannot start', correctTypos);
     test('foreign objects stay untouched', leaveForeignObjects);
@@ -134,17 +134,22 @@ async function validate(t: TestContext): Promise<void> {
   await assert.rejects(s.patch(KINDS.backup, 'b', { spec: { cluster: 'b' } }), /is immutable/);
 }
 
-async function suspendWithoutCluster(t: TestContext): Promise<void> {
+async function suspendWhileBlocked(t: TestContext): Promise<void> {
   const s = await open(t);
   const isSuspended = async () => Object(await s.get(KINDS.cronJob, 'nightly-backup')).spec.suspend;
   await s.create(KINDS.backup, 'nightly', { spec: BACKUP });
   await untilBackup(s, 'Scheduled');
-  await s.patch(KINDS.backup, 'nightly', { spec: { cluster: 'absent', suspend: true } });
-  await untilBackup(s, 'ClusterNotFound');
-  assert.equal(await isSuspended(), true);
-  await s.patch(KINDS.backup, 'nightly', { spec: { cluster: BACKUP.cluster, suspend: false } });
-  await untilBackup(s, 'Scheduled');
-  assert.equal(await isSuspended(), false);
+  for (const [mistake, reason] of [
+    [{ cluster: 'absent' }, 'ClusterNotFound'],
+    [{ pod: { tolerations: [{ operator: 'Wrong' }] } }, 'Retrying'],
+  ] as const) {
+    await s.patch(KINDS.backup, 'nightly', { spec: { ...mistake, suspend: true } });
+    await untilBackup(s, reason);
+    assert.equal(await isSuspended(), true);
+    await s.patch(KINDS.backup, 'nightly', { spec: { ...BACKUP, pod: null, suspend: false } });
+    await untilBackup(s, 'Scheduled');
+    assert.equal(await isSuspended(), false);
+  }
 }
 
 async function recordIncomplete(t: TestContext): Promise<void> {
