@@ -20,7 +20,7 @@ import { kindOf } from '../kube/resource-paths.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { eventsOf } from './backup-events.ts';
-import type { BackupPlan, BackupWorld } from './backup-world.ts';
+import type { BackupPlan, BackupWorld, ObjectPatch } from './backup-world.ts';
 import { usesTls } from './mkv-pod.ts';
 import {
   clientSecretName,
@@ -85,15 +85,9 @@ export async function reconcileResource(
     planned = plan(world);
     const conflictOf = (live: KubeObject): string =>
       isWorkloadOf(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
-    // The patches come first, so that a suspension holds even if the write is rejected.
-    for (const { object, metadata, spec } of planned.patches ?? []) {
-      const { resourceVersion } = object.metadata;
-      await kube.patch(kindOf(object), keyOf(object), {
-        metadata: { ...metadata, resourceVersion },
-        ...(spec && { spec }),
-      });
-    }
+    if (planned.suspension !== undefined) await applyPatch(kube, planned.suspension);
     if (planned.write !== undefined) await writeObject(planned.write, { kube, conflictOf });
+    for (const patch of planned.patches ?? []) await applyPatch(kube, patch);
     for (const job of planned.deleteJobs ?? []) await deleteObject(kube, job);
   } catch (error) {
     // The status shows a rejection, such as a missing permission. The queue retries other errors.
@@ -102,6 +96,11 @@ export async function reconcileResource(
   }
   await writeStatus(resource, { ...options, status: planned.status });
   return planned;
+}
+
+async function applyPatch(kube: KubeClient, { object, ...patch }: ObjectPatch): Promise<void> {
+  const metadata = { ...patch.metadata, resourceVersion: object.metadata.resourceVersion };
+  await kube.patch(kindOf(object), keyOf(object), { ...patch, metadata });
 }
 
 async function observe(

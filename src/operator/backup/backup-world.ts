@@ -37,6 +37,8 @@ export interface BackupWorld<R extends Resource = Resource> {
 }
 
 export interface BackupPlan<R extends Resource = Resource> {
+  /** Precedes `write` and does not depend on it, because that may be blocked or rejected. */
+  readonly suspension?: ObjectPatch | undefined;
   readonly write?: KubeObject | undefined;
   readonly patches?: readonly ObjectPatch[];
   readonly deleteJobs?: readonly Job[];
@@ -69,12 +71,12 @@ export function adopt(jobs: readonly Job[], owner: KubeObject): readonly ObjectP
     }));
 }
 
-/** Applies `spec.suspend` separately, because the operator may be unable to write the workload. */
-export function suspendWorkload(world: BackupWorld<MatrixKVBackup>): readonly ObjectPatch[] {
+/** The patch that stops the workload, if `spec.suspend` is true and it still runs. */
+export function suspensionOf(world: BackupWorld<MatrixKVBackup>): ObjectPatch | undefined {
   const object = ownWorkloadOf(world);
-  if (object === undefined || world.resource.spec['suspend'] !== true) return [];
+  if (object === undefined || world.resource.spec?.['suspend'] !== true) return undefined;
   const spec = isContinuous(world.resource) ? { replicas: 0 } : { suspend: true };
-  return covers(object, { spec }) ? [] : [{ object, spec }];
+  return covers(object, { spec }) ? undefined : { object, spec };
 }
 
 /** Why the operator cannot write the workload. */

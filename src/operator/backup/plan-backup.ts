@@ -16,7 +16,7 @@ import {
   blockerOf,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
-  suspendWorkload,
+  suspensionOf,
 } from './backup-world.ts';
 import {
   cannotStart,
@@ -53,6 +53,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   const own = world.jobs.filter((job) => cronJob && belongsTo(job, { owner: cronJob, labels }));
   const spec = specOf(resource);
   const blocker = blockerOf(world);
+  const suspension = suspensionOf(world);
   const isWritable = cluster !== undefined && blocker === undefined && typeof spec !== 'string';
   const desired = isWritable ? backupCronJob({ ...world, cluster }, spec) : undefined;
   // An outdated Job that cannot start would block the corrected schedule until its deadline.
@@ -69,8 +70,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   if (typeof spec === 'string') {
     const invalid = yes('InvalidSpec', spec);
     const findings = { Ready: no('InvalidSpec', spec), Stale: invalid, Stalled: invalid };
-    const patches = suspendWorkload(world);
-    return { patches, status: statusWith(findings), requeueAfterMs: undefined };
+    return { suspension, status: statusWith(findings), requeueAfterMs: undefined };
   }
   const activeJobs = jobs.filter((job) => outcomeOf(job, world).state === 'active');
   const createdAt = resource.metadata.creationTimestamp;
@@ -81,8 +81,9 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   // Without the Stalled condition, kstatus would wait for the next run.
   const isStalled = ready.reason === 'BackupFailed' && activeJobs.length === 0;
   return {
+    suspension,
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
-    patches: [...suspendWorkload(world), ...(cronJob ? adopt(jobs, cronJob) : [])],
+    patches: cronJob ? adopt(jobs, cronJob) : [],
     deleteJobs: [
       ...superseded,
       ...jobs.filter((job) => isStuck(job, world) || hasLostPod(job, world)),

@@ -12,7 +12,7 @@ import {
   blockerOf,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
-  suspendWorkload,
+  suspensionOf,
 } from './backup-world.ts';
 import { causeOf, timeOf } from './job-outcome.ts';
 import { MKV_CONTAINER } from './mkv-pod.ts';
@@ -48,8 +48,8 @@ export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
     ...(reason === 'BackupFailed' && { Stalled: yes(reason, message) }),
   };
   return {
+    suspension: suspensionOf(world),
     write,
-    patches: suspendWorkload(world),
     status: {
       observedGeneration: resource.metadata.generation ?? 0,
       conditions: withTimes(findings, { resource, now }),

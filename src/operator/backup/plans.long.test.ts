@@ -375,7 +375,7 @@ for (const [situation, run, ending] of ENDINGS) {
   });
 }
 
-function changed<T extends KubeObject>(object: T, metadata: Partial<KubeObject['metadata']>): T {
+function changed<T extends KubeObject>(object: T, metadata?: Partial<KubeObject['metadata']>): T {
   return { ...object, metadata: { ...object.metadata, ...metadata } };
 }
 
@@ -560,13 +560,13 @@ test('a continuous backup restarts with a renewed certificate, and stops when su
 
 test('a continuous backup stops when suspended, even if its keyspace is gone', () => {
   const { write: workload } = planContinuous(tenantWorld(CONTINUOUS));
-  const patchesOf = (suspend: boolean, live = workload) => {
+  const patchOf = (suspend: boolean, live = workload) => {
     const world = tenantWorld({ ...CONTINUOUS, suspend }, { workload: live, tenant: undefined });
-    return planContinuous(world).patches;
+    return planContinuous(world).suspension;
   };
-  assert.deepEqual(patchesOf(true), [{ object: workload, spec: { replicas: 0 } }]);
-  assert.deepEqual(patchesOf(false), []);
-  assert.deepEqual(patchesOf(true, { ...Object(workload), spec: { replicas: 0 } }), []);
+  assert.deepEqual(patchOf(true), { object: workload, spec: { replicas: 0 } });
+  assert.equal(patchOf(false), undefined);
+  assert.equal(patchOf(true, { ...Object(workload), spec: { replicas: 0 } }), undefined);
 });
 
 test('a continuous backup is stale with the cause of its crash, until it has run for a minute', () => {
