@@ -10,7 +10,13 @@ import type { ConfigMap, Job, KubeObject, ObjectMeta, Pod } from '../kube/object
 import { covers } from '../objects/is-covered.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { isWorkloadOf, tenantNameOf } from './names.ts';
-import { isContinuous, keyspaceNameOf, type MatrixKVBackup, type Resource } from './resources.ts';
+import {
+  isContinuous,
+  isSuspended,
+  keyspaceNameOf,
+  type MatrixKVBackup,
+  type Resource,
+} from './resources.ts';
 
 export interface BackupWorld<R extends Resource = Resource> {
   readonly resource: R;
@@ -74,7 +80,7 @@ export function adopt(jobs: readonly Job[], owner: KubeObject): readonly ObjectP
 /** The patch that stops the workload, if `spec.suspend` is true and it still runs. */
 export function suspensionOf(world: BackupWorld<MatrixKVBackup>): ObjectPatch | undefined {
   const object = ownWorkloadOf(world);
-  if (object === undefined || world.resource.spec?.['suspend'] !== true) return undefined;
+  if (object === undefined || !isSuspended(world.resource)) return undefined;
   const spec = isContinuous(world.resource) ? { replicas: 0 } : { suspend: true };
   return covers(object, { spec }) ? undefined : { object, spec };
 }

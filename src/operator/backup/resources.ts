@@ -141,6 +141,10 @@ export function isContinuous({ spec = {} }: Resource): boolean {
   return isObject(spec['continuous']);
 }
 
+export function isSuspended({ spec = {} }: Pick<Resource, 'spec'>): boolean {
+  return spec['suspend'] === true;
+}
+
 /** Undefined if the resource concerns the whole cluster. */
 export function keyspaceNameOf({ spec = {} }: Resource): string | undefined {
   return text(spec, 'keyspace');
@@ -173,7 +177,7 @@ function readSharedBackupSpec(spec: JsonObject): SharedBackupSpec {
   return {
     ...readCommonSpec(spec, 'destination'),
     keyspace: text(spec, 'keyspace'),
-    isSuspended: spec['suspend'] === true,
+    isSuspended: isSuspended({ spec }),
     keep: count(spec, 'keep') ?? fail('The spec lacks keep'),
     rate: text(spec, 'rate'),
   };
