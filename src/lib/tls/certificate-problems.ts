@@ -1,11 +1,11 @@
 // Explains why a certificate failed verification: OpenSSL's code alone names neither the
 // certificate nor the remedy.
 
-import { X509Certificate } from 'node:crypto';
+import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { formatTime, parseTime } from '../kernel/clock.ts';
 import { alternativeNames } from './identity.ts';
-import { isAnchoredIn, presentedChain } from './presented-chain.ts';
+import { isAnchoredIn, presentedCertificate, presentedChain } from './presented-chain.ts';
 
 const UNKNOWN_AUTHORITY: readonly string[] = [
   'UNABLE_TO_GET_ISSUER_CERT',
@@ -24,11 +24,9 @@ const ISSUER_LENGTH_MAX = 256;
 
 /** Why the other end's certificate is not trusted, or undefined if it is. */
 export function verificationProblem(socket: TLSSocket, wallMs: number): string | undefined {
-  // On a client, some Node releases return the result of getPeerX509Certificate() only once.
-  const raw: Buffer | undefined = socket.getPeerCertificate()?.raw;
+  const certificate = presentedCertificate(socket);
   // Checked first, because Node marks a resumed session without a certificate as authorized.
-  if (raw === undefined) return 'No certificate was presented';
-  const certificate = new X509Certificate(raw);
+  if (certificate === undefined) return 'No certificate was presented';
   if (socket.authorized) return dateProblem(certificate, wallMs);
   // Node's types declare an Error, but the value is OpenSSL's code.
   const code = String(socket.authorizationError);

@@ -5,6 +5,7 @@ import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tl
 import type { Clock } from '../../kernel/clock.ts';
 import { hasUnknownAuthority, verificationProblem } from '../../tls/certificate-problems.ts';
 import type { KeyPair } from '../../tls/pem.ts';
+import { presentedCertificate } from '../../tls/presented-chain.ts';
 import { trustOptions } from '../../tls/trust-anchors.ts';
 import { type Connector, connectTls } from './connector.ts';
 
@@ -33,6 +34,6 @@ export function verifyingConnector(secureContext: SecureContext, clock: Clock): 
 }
 
 function authorityProblem(socket: TLSSocket): string {
-  const issuer = JSON.stringify(socket.getPeerX509Certificate()?.issuer);
+  const issuer = JSON.stringify(presentedCertificate(socket)?.issuer);
   return `Certificate is signed by ${issuer}, which is not a trusted authority: pass the cluster's ca.crt with --tls-dir, or with the tls.ca option of the client library (${socket.authorizationError})`;
 }

@@ -13,6 +13,10 @@ import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
 import { type Clock, parseTime } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { type Certificate, commonNameOf } from '../../../../lib/tls/client-authority.ts';
+import {
+  type PresentingSocket,
+  presentedCertificate,
+} from '../../../../lib/tls/presented-chain.ts';
 import { type Headers, headerOf } from '../../../server/routes/route.ts';
 import { optionalIdentity } from '../auth/identities.ts';
 import { identityOf, TenantCredentials } from '../auth/tenant-credentials.ts';
@@ -37,10 +41,9 @@ export interface CallOpenerOptions {
   readonly boundKeyspaces?: ReadonlyMap<number, string | undefined> | undefined;
 }
 
-export interface EtcdSocket extends ClientSocket {
+export interface EtcdSocket extends ClientSocket, PresentingSocket {
   readonly localAddress?: string | undefined;
   readonly localPort?: number | undefined;
-  getPeerX509Certificate?(): Certificate | undefined;
 }
 
 export interface IncomingRequest {
@@ -197,7 +200,7 @@ export class CallOpener {
 }
 
 function foreignOf(socket: EtcdSocket): Connection['foreign'] {
-  const certificate = socket.getPeerX509Certificate?.();
+  const certificate = presentedCertificate(socket);
   if (certificate === undefined) return undefined;
   return { certificate, keyspace: keyspaceOfHost(commonNameOf(certificate, 'issuer')) };
 }
