@@ -28,8 +28,6 @@ export interface ClientConnection {
   credentialOf(authorization: string | undefined): Credential;
   /** A certificate that is not `current` needs a reconnect. Any token counts as `current`. */
   certificateState(authorization?: string): CertificateState;
-  /** The wall time by which a certificate that the cluster accepts becomes `outdated`. */
-  readonly outdatedAt?: number;
   /**
    * Returns a credential that another verifier checks. A verdict on a certificate becomes the
    * connection's certificate state. If the verdict is undefined, the cluster's own applies.
@@ -109,15 +107,13 @@ export class AccessControl {
     };
     const ownClaim = this.isEnabled ? (verifiers?.certificate?.(socket) ?? MISSING) : UNCHECKED;
     const withoutToken = new Credential(ownClaim, host);
-    let tracked = trackCertificate(ownClaim, clock);
+    let stateOf = trackCertificate(ownClaim, clock);
     let last: CachedCredential | undefined;
     return {
-      ...tracked,
-      certificateState: (authorization) =>
-        authorization === undefined ? tracked.certificateState() : 'current',
+      certificateState: (authorization) => (authorization === undefined ? stateOf() : 'current'),
       delegate: (method, verdict) => {
         const settle = (claim: Claim = ownClaim): Claim => {
-          if (method === 'certificate') tracked = trackCertificate(claim, clock);
+          if (method === 'certificate') stateOf = trackCertificate(claim, clock);
           return claim;
         };
         return new Credential(verdict.then(settle), host);
@@ -187,15 +183,11 @@ export function outdatedAtOf(expiresAt: number, clock: Clock): number {
   return expiresAt - Math.min(OUTDATED_MS, (expiresAt - clock.wallNow()) / 2);
 }
 
-function trackCertificate(
-  claim: Claim,
-  clock: Clock,
-): Pick<ClientConnection, 'certificateState' | 'outdatedAt'> {
-  if (claim.type === 'denial' && claim !== MISSING) return { certificateState: () => 'rejected' };
-  if (claim.type !== 'proof') return { certificateState: () => 'current' };
+function trackCertificate(claim: Claim, clock: Clock): () => CertificateState {
+  if (claim.type === 'denial' && claim !== MISSING) return () => 'rejected';
+  if (claim.type !== 'proof') return () => 'current';
   const outdatedAt = outdatedAtOf(claim.expiresAt, clock);
-  const isCurrent = (): boolean => clock.wallNow() < outdatedAt && claim.isTrusted();
-  return { outdatedAt, certificateState: () => (isCurrent() ? 'current' : 'outdated') };
+  return () => (clock.wallNow() < outdatedAt && claim.isTrusted() ? 'current' : 'outdated');
 }
 
 interface CachedCredential {

@@ -60,6 +60,8 @@ interface Connection {
   readonly client: ClientConnection;
   /** Undefined without `--auth`. */
   readonly tenants: TenantCredentials | undefined;
+  /** The expiry of the client's certificate, verified or not. 0 without one or without `--auth`. */
+  readonly expiresAt: number;
   /** A certificate that the cluster rejects, and the keyspace that its issuer's name selects. */
   readonly foreign:
     | { readonly certificate: Certificate; readonly keyspace: string | undefined }
@@ -103,10 +105,7 @@ export class CallOpener {
   /** When the client's certificate becomes outdated. Undefined if it is absent or has expired. */
   outdatedAtOf(socket: EtcdSocket): number | undefined {
     const { clock } = this.#options;
-    const { client, foreign } = this.#connectionOf(socket);
-    if (foreign === undefined) return client.outdatedAt;
-    // A keyspace verifies its certificates only in a call, but an unused connection must close too.
-    const expiresAt = parseTime(foreign.certificate.validTo) ?? 0;
+    const { expiresAt } = this.#connectionOf(socket);
     return expiresAt > clock.wallNow() ? outdatedAtOf(expiresAt, clock) : undefined;
   }
 
@@ -183,10 +182,12 @@ export class CallOpener {
       const { access, boundKeyspaces } = this.#options;
       const { localAddress = '', localPort = 0 } = socket;
       const client = access.connectionOf(socket);
+      const certificate = access.isEnabled ? presentedCertificate(socket) : undefined;
       connection = {
         client,
         tenants: access.isEnabled ? new TenantCredentials({ ...this.#options, client }) : undefined,
-        foreign: client.certificateState() === 'rejected' ? foreignOf(socket) : undefined,
+        expiresAt: (certificate && parseTime(certificate.validTo)) ?? 0,
+        foreign: client.certificateState() === 'rejected' ? foreignOf(certificate) : undefined,
         scheme: socket.encrypted === true ? 'https' : 'http',
         address: `${localAddress.includes(':') ? `[${localAddress}]` : localAddress}:${localPort}`,
         bound: boundKeyspaces?.get(localPort),
@@ -199,8 +200,7 @@ export class CallOpener {
   }
 }
 
-function foreignOf(socket: EtcdSocket): Connection['foreign'] {
-  const certificate = presentedCertificate(socket);
+function foreignOf(certificate: Certificate | undefined): Connection['foreign'] {
   if (certificate === undefined) return undefined;
   return { certificate, keyspace: keyspaceOfHost(commonNameOf(certificate, 'issuer')) };
 }
