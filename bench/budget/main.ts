@@ -10,6 +10,7 @@ import { must } from '../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { LOAD_WINDOW_MS } from '../../src/lib/kernel/cluster/shard-load.ts';
 import { numberIn, objectsIn, parseObject } from '../../src/lib/kernel/json-reader.ts';
+import { exitProcess } from '../../src/lib/telemetry/exit-process.ts';
 import { openStandardStreams } from '../../src/lib/telemetry/standard-streams.ts';
 import { parseConfig } from '../../src/node/config/config.ts';
 import { createObserver } from '../../src/node/wiring/observer.ts';
@@ -90,7 +91,7 @@ try {
 } finally {
   await nodes.close();
 }
-process.exit(0);
+exitProcess(0);
 
 async function measure(call: (number: number) => Promise<unknown>, calls: number): Promise<Costs> {
   const run = (rounds: number, first = 0): Promise<void> =>

@@ -4,6 +4,7 @@
 
 import { cpus, loadavg } from 'node:os';
 import { performance } from 'node:perf_hooks';
+import { exitProcess } from '../../src/lib/telemetry/exit-process.ts';
 import { LocalCluster } from '../../test/harness/local-cluster.ts';
 import { pause } from '../../test/harness/until.ts';
 import { watchIdle } from '../harness/process-usage.ts';
@@ -84,4 +85,4 @@ say(
 for (const [name, measure] of Object.entries(PARTS)) {
   if (asked.length === 0 || asked.includes(name)) await measure();
 }
-process.exit(0);
+exitProcess(0);

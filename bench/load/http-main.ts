@@ -2,6 +2,7 @@
 // MatrixKV. The argument is a LoadPlan as JSON, whose endpoints are the nodes' URLs.
 
 import autocannon from 'autocannon';
+import { exitProcess } from '../../src/lib/telemetry/exit-process.ts';
 import { keyChoice, keyOf } from './key-choice.ts';
 import type { LoadPlan, LoadResult } from './load-plan.ts';
 import { MeasuredTime } from './measured-time.ts';
@@ -68,4 +69,4 @@ async function measure(plan: LoadPlan): Promise<LoadResult> {
 // The cast is safe because the benchmark wrote the plan.
 const result = await measure(JSON.parse(process.argv[2] ?? '') as LoadPlan);
 console.log(JSON.stringify(result));
-process.exit(0);
+exitProcess(0);

@@ -2,6 +2,7 @@
 // with the benchmark's. The argument is a LoadPlan as JSON.
 
 import { connect } from '../../src/client/connect.ts';
+import { exitProcess } from '../../src/lib/telemetry/exit-process.ts';
 import { fill, measure } from './closed-loop.ts';
 import type { LoadPlan } from './load-plan.ts';
 
@@ -11,4 +12,4 @@ const client = await connect({ endpoints: plan.endpoints });
 const result = await (plan.operation === 'fill' ? fill(client, plan) : measure(client, plan));
 console.log(JSON.stringify(result));
 // Do not wait for operations that are still in flight.
-process.exit(0);
+exitProcess(0);

@@ -5,6 +5,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { performance } from 'node:perf_hooks';
 import { type Client, connect, type Precondition } from '../../../src/client/connect.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
+import { exitProcess } from '../../../src/lib/telemetry/exit-process.ts';
 import { pause, until } from '../../../test/harness/until.ts';
 import { keyOf } from '../../load/key-choice.ts';
 import { countOf, LatencyCounts, percentile } from '../../load/latencies.ts';
@@ -29,7 +30,7 @@ const warmupMs = measureMs / 2;
 const kv = await connect({ endpoints });
 const generators = { txn, watch, expiry, 'idle-watch': idleWatch };
 console.log(JSON.stringify(await generators[name]()));
-process.exit(0);
+exitProcess(0);
 
 /** Each client owns two keys, and replaces both if they still have the version that it wrote. */
 async function txn(): Promise<ScenarioFigures> {

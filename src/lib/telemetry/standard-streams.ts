@@ -5,6 +5,7 @@ import { constants, fstatSync, openSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { format } from 'node:util';
 import { SystemClock } from '../kernel/clock.ts';
+import { exitProcess } from './exit-process.ts';
 import { LogOutput } from './log-output.ts';
 
 export interface StandardStreams {
@@ -29,7 +30,7 @@ export function openStandardStreams(): StandardStreams {
       stdout.flushBeforeExit();
       if (message !== undefined) stderr.write(`${message}\n`);
       stderr.flushBeforeExit();
-      process.exit(code);
+      exitProcess(code);
     },
   };
 }
