@@ -19,20 +19,26 @@ const UNKNOWN_AUTHORITY: readonly string[] = [
 const AUTHORITY_OUT_OF_DATE =
   'The authority of the certificate has expired or is not valid yet: check the clock, or replace the authority';
 
+const ADVICE_FOR_NODES =
+  'use a certificate from an authority in ca.crt. Add an authority there only if it is new, and never one that was replaced';
+
 /** Bounds the issuer in messages, because anyone can present a certificate with a 100 KB name. */
 const ISSUER_LENGTH_MAX = 256;
 
 /** Why the other end's certificate is not trusted, or undefined if it is. */
-export function verificationProblem(socket: TLSSocket, wallMs: number): string | undefined {
+export function verificationProblem(
+  socket: TLSSocket,
+  { wallMs, authorityAdvice }: { readonly wallMs: number; readonly authorityAdvice: string },
+): string | undefined {
   const certificate = presentedCertificate(socket);
   // Checked first, because Node marks a resumed session without a certificate as authorized.
   if (certificate === undefined) return 'No certificate was presented';
   if (socket.authorized) return dateProblem(certificate, wallMs);
   // Node's types declare an Error, but the value is OpenSSL's code.
   const code = String(socket.authorizationError);
-  if (hasUnknownAuthority(socket)) {
+  if (UNKNOWN_AUTHORITY.includes(code)) {
     const issuer = describeIssuer(certificate);
-    return `Certificate is signed by ${issuer}, which is not a trusted authority: use a certificate from an authority in ca.crt. Add an authority there only if it is new, and never one that was replaced (${code})`;
+    return `Certificate is signed by ${issuer}, which is not a trusted authority: ${authorityAdvice} (${code})`;
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return `${hostProblem(certificate)} (${code})`;
   const problem = dateProblem(certificate, wallMs);
@@ -48,17 +54,13 @@ export function peerProblem(
   socket: TLSSocket,
   { anchors, wallMs }: { readonly anchors: readonly X509Certificate[]; readonly wallMs: number },
 ): string | undefined {
-  const problem = verificationProblem(socket, wallMs);
+  const problem = verificationProblem(socket, { wallMs, authorityAdvice: ADVICE_FOR_NODES });
   if (problem !== undefined) return problem;
   const valid = anchors.filter((anchor) => dateProblem(anchor, wallMs) === undefined);
   if (valid.length === anchors.length) return undefined;
   const chain = presentedChain(socket);
   const isOutOfDate = isAnchoredIn(chain, { anchors }) && !isAnchoredIn(chain, { anchors: valid });
   return isOutOfDate ? AUTHORITY_OUT_OF_DATE : undefined;
-}
-
-export function hasUnknownAuthority(socket: TLSSocket): boolean {
-  return UNKNOWN_AUTHORITY.includes(String(socket.authorizationError));
 }
 
 /** Why the certificate is not valid at this time, or undefined if it is. */

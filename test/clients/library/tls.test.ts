@@ -73,10 +73,12 @@ test('a ca function is called for each connection', async (context) => {
 test('connect() names the cause and the remedy of a TLS failure', async (context) => {
   const expired = await authority.issue(URI, { notAfter: Date.now() - DAY_MS / 2 });
   const misnamed = await authority.issue(URI, { hosts: ['other.test'] });
+  const longName = await TestAuthority.create('x'.repeat(5000));
   const cases: [KeyPair, RegExp][] = [
     [expired, /expired at .*: renew/],
     [misnamed, /only other.test: connect by one of its names/],
     [await stranger.issue(URI), /CN=stranger.*not a trusted authority.*tls.ca/],
+    [await longName.issue(URI), /"CN=x{253}\.\.\.", which is not a trusted authority.*tls.ca/],
   ];
   for (const [pair, text] of cases) await assertFails(await startProxy(context, pair), { text });
   await assertFails(await startProxy(context, valid), { tls: undefined, text: /not a trusted/ });

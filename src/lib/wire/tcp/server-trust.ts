@@ -3,11 +3,13 @@
 
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import type { Clock } from '../../kernel/clock.ts';
-import { hasUnknownAuthority, verificationProblem } from '../../tls/certificate-problems.ts';
+import { verificationProblem } from '../../tls/certificate-problems.ts';
 import type { KeyPair } from '../../tls/pem.ts';
-import { presentedCertificate } from '../../tls/presented-chain.ts';
 import { trustOptions } from '../../tls/trust-anchors.ts';
 import { type Connector, connectTls } from './connector.ts';
+
+const ADVICE_FOR_CLIENTS =
+  "pass the cluster's ca.crt with --tls-dir, or with the tls.ca option of the client library";
 
 /** Called for each new connection, with the client certificate. Rejects with a MatrixError. */
 export type Trust = (keyPair?: KeyPair) => Promise<SecureContext>;
@@ -27,13 +29,6 @@ export function trustOnly(ca: string | undefined, keyPair?: KeyPair): SecureCont
 
 export function verifyingConnector(secureContext: SecureContext, clock: Clock): Connector {
   const verify = (socket: TLSSocket): string | undefined =>
-    hasUnknownAuthority(socket)
-      ? authorityProblem(socket)
-      : verificationProblem(socket, clock.wallNow());
+    verificationProblem(socket, { wallMs: clock.wallNow(), authorityAdvice: ADVICE_FOR_CLIENTS });
   return (place, signal) => connectTls(place, { options: { secureContext }, verify, signal });
-}
-
-function authorityProblem(socket: TLSSocket): string {
-  const issuer = JSON.stringify(presentedCertificate(socket)?.issuer);
-  return `Certificate is signed by ${issuer}, which is not a trusted authority: pass the cluster's ca.crt with --tls-dir, or with the tls.ca option of the client library (${socket.authorizationError})`;
 }
