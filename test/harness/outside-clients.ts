@@ -51,10 +51,13 @@ export async function useLibrary(kv: Client): Promise<void> {
   }
 }
 
+const ALL_KEYS = { key: utf8('\0'), rangeEnd: utf8('\0') };
+
 /** Counts the keys of a keyspace over gRPC, like an etcd client for which `name` resolves. */
 export async function countEtcdKeys(
   entrance: Entrance,
   { name, ...pair }: { readonly name: string; readonly cert: string; readonly key: string },
+  range: { readonly key: Uint8Array; readonly rangeEnd?: Uint8Array } = ALL_KEYS,
 ): Promise<number> {
   const session = connectHttp2(`https://${name}:${entrance.port}`, {
     createConnection: () =>
@@ -64,7 +67,7 @@ export async function countEtcdKeys(
   session.on('error', () => {});
   try {
     const { request, response } = KV.methods.range;
-    const message = request.encode({ key: utf8('\0'), rangeEnd: utf8('\0'), countOnly: true });
+    const message = request.encode({ ...range, countOnly: true });
     const headers = { ':method': 'POST', ':path': '/etcdserverpb.KV/Range' };
     const signal = AbortSignal.timeout(CALL_MS);
     const call = session.request({ ...headers, 'content-type': 'application/grpc' }, { signal });

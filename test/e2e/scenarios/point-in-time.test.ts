@@ -3,8 +3,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { conditionOf } from '../../../src/operator/model/world.ts';
 import { BUCKET } from '../../cli/backup/seaweed.ts';
+import { countEtcdKeys } from '../../harness/outside-clients.ts';
 import {
   applyExample,
   createSecrets,
@@ -14,11 +16,12 @@ import {
   startS3,
   untilStatus,
 } from '../backups.ts';
-import { createDatabase, deleteDatabase, NAMESPACE, untilTrue } from '../database.ts';
+import { createDatabase, deleteDatabase, NAME, NAMESPACE, untilTrue } from '../database.ts';
 import { HostedControlPlane } from '../hosted-control-plane.ts';
 import { applyKeyspace, untilKeyspaceReady } from '../keyspaces.ts';
 import { kubectl, podsOf, readText } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
+import { forward } from '../port-forward.ts';
 import { readSecret } from '../tls-checks.ts';
 
 const KEYSPACES = ['tenant', 'neighbor'];
@@ -43,6 +46,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
     await neighbor.untilScaled();
     const secret = await readSecret('tenant-etcd');
 
+    await untilCompactorHasRun(secret);
     await fillShop(tenant);
     const objects = await readShop(tenant);
     const spec = { source: locationOf(s3), at: await savedMoment() };
@@ -97,6 +101,21 @@ async function untilFollowing(): Promise<void> {
     problem: async () => {
       const metrics = await readText(path);
       return metrics.includes('lag_seconds{keyspace="tenant"}') ? '' : metrics;
+    },
+  });
+}
+
+/** A kube-apiserver panics if a restore removes this key (kubernetes/kubernetes#139252). */
+async function untilCompactorHasRun(secret: Readonly<Record<string, string>>): Promise<void> {
+  const { 'ca.crt': ca = '', 'tls.crt': cert = '', 'tls.key': key = '' } = secret;
+  const client = { name: `tenant-etcd.${NAMESPACE}.svc`, cert, key };
+  await untilTrue('the API server has written compact_rev_key', {
+    withinMs: WAIT_MS,
+    problem: async () => {
+      await using undo = new AsyncDisposableStack();
+      const entrance = { host: '127.0.0.1', port: await forward(`${NAME}-data-0`, undo), ca };
+      const count = await countEtcdKeys(entrance, client, { key: utf8('compact_rev_key') });
+      return count === 1 ? '' : 'the key';
     },
   });
 }
