@@ -14,7 +14,7 @@ import {
 } from '../harness/outside-clients.ts';
 import { mkv, NAMESPACE, untilTrue } from './database.ts';
 import { apply, kubectl } from './kubernetes.ts';
-import { GUIDE, readSecret } from './tls-checks.ts';
+import { GUIDE, readEtcdCredentials } from './tls-checks.ts';
 
 const WAIT_MS = 60_000;
 /** Unlike the guide's name, this one selects the keyspace by itself. */
@@ -48,8 +48,7 @@ export async function connectFromOutside(host: string): Promise<Client> {
   const port = await exposeDatabase();
   await mkv('user', 'add', 'alice', '--admin', '--read', OUTSIDE_PREFIX, '--write', OUTSIDE_PREFIX);
   const token = (await mkv('token', 'create', 'alice', '--ttl', '8h')).trim();
-  const secret = await readSecret('tenant-etcd');
-  const { 'ca.crt': ca = '', 'tls.crt': cert = '', 'tls.key': key = '' } = secret;
+  const { ca, cert, key } = await readEtcdCredentials('tenant');
   const entrance = { host, port, ca };
   await untilTrue('an etcd client reaches its keyspace through the NodePort', {
     withinMs: WAIT_MS,

@@ -42,6 +42,16 @@ export async function readSecret(name: string, namespace = NAMESPACE): Promise<F
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
 }
 
+/** From the Secret that the operator creates for a MatrixKVKeyspace. */
+export async function readEtcdCredentials(
+  keyspace: string,
+  namespace = NAMESPACE,
+): Promise<{ readonly ca: string; readonly cert: string; readonly key: string }> {
+  const secret = await readSecret(`${keyspace}-etcd`, namespace);
+  const { 'ca.crt': ca = '', 'tls.crt': cert = '', 'tls.key': key = '' } = secret;
+  return { ca, cert, key };
+}
+
 /** Lets a `LoadPod` with `ACCESS` use the cluster. */
 export async function authorizeLoad(): Promise<void> {
   await kubectl('create', 'serviceaccount', ACCESS.serviceAccount, '-n', NAMESPACE);

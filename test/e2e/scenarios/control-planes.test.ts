@@ -27,7 +27,7 @@ import { seconds, withEvidence } from '../load.ts';
 import { killProgram } from '../machines.ts';
 import { exposeDatabase, outsideTls, readNodeAddress } from '../outside.ts';
 import { needsMachines } from '../session.ts';
-import { readSecret } from '../tls-checks.ts';
+import { readEtcdCredentials } from '../tls-checks.ts';
 
 const COUNT = 20;
 /** More at once would starve each other, and the database. */
@@ -93,8 +93,7 @@ async function checkIsolation(
   address: { readonly host: string; readonly port: number },
 ): Promise<void> {
   for (const reader of tenants) {
-    const secret = await readSecret(`${reader.keyspace}-etcd`, reader.namespace);
-    const { 'ca.crt': ca = '', 'tls.crt': cert = '', 'tls.key': key = '' } = secret;
+    const { ca, cert, key } = await readEtcdCredentials(reader.keyspace, reader.namespace);
     for (const owner of tenants) {
       const name = `${storedNameOf(owner)}-etcd.${NAMESPACE}.svc`;
       const count = countEtcdKeys({ ...address, ca }, { name, cert, key });

@@ -27,7 +27,7 @@ import { connectFromOutside, outsideTls, readNodeAddress } from '../outside.ts';
 import { getFrom, type Response } from '../port-forward.ts';
 import { incarnationsOf } from '../rollout.ts';
 import { readSession } from '../session.ts';
-import { readSecret } from '../tls-checks.ts';
+import { readEtcdCredentials } from '../tls-checks.ts';
 
 const EXAMPLE = fileURLToPath(
   new URL('../../../deploy/examples/keyspace/tenant.yaml', import.meta.url),
@@ -86,11 +86,7 @@ async function readPlacement(): Promise<{ leader: Store | undefined; voters: rea
 
 /** The certificate is no administrator's, and stops working. The data stays. */
 async function deleteKeyspace(): Promise<void> {
-  const {
-    'ca.crt': ca = '',
-    'tls.crt': cert = '',
-    'tls.key': key = '',
-  } = await readSecret('tenant-etcd');
+  const { ca, cert, key } = await readEtcdCredentials('tenant');
   const get = (path: string): Promise<Response> =>
     getFrom(`${NAME}-data-0`, { path, ca, client: { cert, key } });
   const permissions = async (): Promise<unknown> =>

@@ -22,7 +22,7 @@ import { applyKeyspace, untilKeyspaceReady } from '../keyspaces.ts';
 import { kubectl, podsOf, readText } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
 import { forward } from '../port-forward.ts';
-import { readSecret } from '../tls-checks.ts';
+import { readEtcdCredentials, readSecret } from '../tls-checks.ts';
 
 const KEYSPACES = ['tenant', 'neighbor'];
 const WAIT_MS = 240_000;
@@ -46,7 +46,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
     await neighbor.untilScaled();
     const secret = await readSecret('tenant-etcd');
 
-    await untilCompactorHasRun(secret);
+    await untilCompactorHasRun();
     await fillShop(tenant);
     const objects = await readShop(tenant);
     const spec = { source: locationOf(s3), at: await savedMoment() };
@@ -106,8 +106,8 @@ async function untilFollowing(): Promise<void> {
 }
 
 /** A kube-apiserver panics if a restore removes this key (kubernetes/kubernetes#139252). */
-async function untilCompactorHasRun(secret: Readonly<Record<string, string>>): Promise<void> {
-  const { 'ca.crt': ca = '', 'tls.crt': cert = '', 'tls.key': key = '' } = secret;
+async function untilCompactorHasRun(): Promise<void> {
+  const { ca, cert, key } = await readEtcdCredentials('tenant');
   const client = { name: `tenant-etcd.${NAMESPACE}.svc`, cert, key };
   await untilTrue('the API server has written compact_rev_key', {
     withinMs: WAIT_MS,
