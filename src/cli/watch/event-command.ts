@@ -5,12 +5,16 @@
 import { isUtf8 } from 'node:buffer';
 import { once } from 'node:events';
 import { view } from '../../lib/kernel/bytes.ts';
+import { SystemClock, sleep } from '../../lib/kernel/clock.ts';
 import { CliError } from '../exit-codes.ts';
-import type { Interrupts } from '../interrupts.ts';
+import { type Interrupts, SAME_PRESS_MS } from '../interrupts.ts';
 import type { Change } from '../keys.ts';
 import type { Environment } from '../output/terminal.ts';
 import { type CommandLine, describeStartFailure, spawnCommand } from '../user-command.ts';
 import { quoted } from './event-lines.ts';
+
+/** A shell exits with this code plus the number of the signal that ended it. */
+const SIGNAL_EXIT_BASE = 128;
 
 /** Rejects unless the command exits with code 0. */
 export async function runForEvent(event: Change, options: EventCommand): Promise<void> {
@@ -18,6 +22,9 @@ export async function runForEvent(event: Change, options: EventCommand): Promise
     throw commandFailed(describeStartFailure(options.commandLine, error));
   });
   if (code === 0) return;
+  // Ctrl-C signals both processes, and `mkv` may see the command's exit before its own signal.
+  const isSignalled = code === null || code > SIGNAL_EXIT_BASE;
+  if (isSignalled) await sleep(new SystemClock(), SAME_PRESS_MS, options.interrupts.stop);
   const end = code === null ? `was killed by ${signal}` : `exited with code ${code}`;
   const { type, key, version } = event;
   throw commandFailed(`The command ${end} for the ${type} of ${quoted(key)}, version ${version}`);

@@ -163,6 +163,15 @@ test('Ctrl-C ends the command and the watch, and is not a failure', async () => 
   assert.match(watch.output(), /--token=/);
 });
 
+test('Ctrl-C is not a failure if the command exits before mkv receives the signal', async () => {
+  await kv.put('late', '');
+  const signalAfterExit = '(while kill -0 $$; do sleep 0.01; done; kill -INT $PPID) 2>/dev/null &';
+  for (const exit of ['kill -INT $$', 'exit 130']) {
+    const watch = startWatch(['late', '--initial', '--', 'sh', '-c', `${signalAfterExit} ${exit}`]);
+    assert.equal((await watch.ended).code, 0, watch.output());
+  }
+});
+
 test('watch tells an expiry from a delete, but its default lines do not change', async () => {
   const script = 'echo "> $MATRIXKV_WATCH_TYPE $MATRIXKV_WATCH_EXPIRED"';
   await kv.put('brief', '');
