@@ -107,7 +107,7 @@ export class Prophet {
     const { registrations, heartbeats } = this.#lead();
     const now = this.#options.clock.now();
     const storeId = await registrations.admit(state, request, {
-      isAlive: (id) => heartbeats.hasContact(id) && heartbeats.heartbeatAgeMs(id, now) < ALIVE_MS,
+      isAlive: (id) => heartbeats.heartbeatAgeMs(id, now) < ALIVE_MS,
       propose: () => this.#propose({ type: 'register-store', ...request }, deadline),
       reinstate: (id) => this.#reinstate(id, deadline),
     });

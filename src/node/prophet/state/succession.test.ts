@@ -39,6 +39,19 @@ test('a registration that committed after its timeout can be retried', async () 
   assert.equal(await setting.register('n1'), 1);
 });
 
+for (const [what, newcomer] of [
+  ['a copy at another address', { incarnation: 2, address: 'other:1' }],
+  ['a new disk at the same address', { disk: 'a new disk' }],
+] as const) {
+  test(`a new leader waits for a store's heartbeat before it admits ${what}`, async () => {
+    const setting = await Setting.running(3);
+    setting.group.term += 1;
+    await assert.rejects(setting.register('n3', newcomer), refusedWith('UNAVAILABLE'));
+    setting.clock.pass(3_000);
+    await setting.register('n3', newcomer);
+  });
+}
+
 describe('a returning disk whose store is empty', () => {
   /** Nothing keeps Prophet from giving the store up at its next tick. */
   async function replacedEmpty() {

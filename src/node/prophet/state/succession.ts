@@ -92,7 +92,7 @@ function overtaken(name: string): MatrixError {
 }
 
 export interface Registrar {
-  /** True if the store sent a heartbeat recently. */
+  /** True if the store sent a heartbeat recently, or if the leader is too new to know. */
   readonly isAlive: (storeId: StoreId) => boolean;
   readonly propose: () => Promise<number>;
   /** Cancels the decommissioning of a replaced store. */
