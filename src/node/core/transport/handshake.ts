@@ -238,10 +238,12 @@ export class Handshake {
 
   /**
    * Whether the process that was accepted first turns out to run on a copy. This node cannot detect
-   * that until it has information about the store.
+   * that until it has information about the store. A fresh copy descends from the original, so only
+   * its address reveals it.
    */
   #isCopy(first: Peer, later: Peer): boolean {
-    return !this.#isSuccessor(first) && this.#isSuccessor(later);
+    if (!this.#isSuccessor(first)) return this.#isSuccessor(later);
+    return !this.isTrusted(first) && this.isTrusted(later);
   }
 
   /** Whichever side dialed, the node that was left behind finds out and must exit (ADR 0017). */

@@ -203,6 +203,15 @@ export function copyTests(start: Start): void {
     await original.transport.call(server.address, clusterRequest(), soon());
   });
 
+  test('a copy of a running process that was accepted first does not lock out the original', async () => {
+    const server = await start({ storeId: 2 });
+    const original = await start({ storeId: 1, incarnation: 50 });
+    const copy = await start({ storeId: 1, incarnation: 60, earlier: [50] });
+    await copy.transport.call(server.address, clusterRequest(), soon());
+    server.transport.learn([{ id: 1, address: original.address, incarnation: 50 }]);
+    await original.transport.call(server.address, clusterRequest(), soon());
+  });
+
   test('a process with a new incarnation is not fenced by a rejection of its previous one', async () => {
     const server = await start({ storeId: 2 });
     const onLeftBehind = (): void => assert.fail('The process goes on');
