@@ -258,9 +258,9 @@ export class Prophet {
     return { ...safety, ...(missingReplicas > 0 && { missingReplicas }) };
   }
 
-  /** The store's incarnation in this member's local state, which may be stale. Needs no leader. */
-  newestStartOf(storeId: StoreId): number | undefined {
-    return this.#options.machine.state.stores.get(storeId)?.incarnation;
+  /** The store in this member's local state, which may be stale. Needs no leader. */
+  recordOf(storeId: StoreId): StoreRecord | undefined {
+    return this.#options.machine.state.stores.get(storeId);
   }
 
   /** Starts or cancels a drain. Rejects a drain at once if it could never finish (lesson 11). */

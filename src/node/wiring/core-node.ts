@@ -350,7 +350,7 @@ export class CoreNode {
         probeOwnGroup(request, from, ownGroup) ?? onCall(request, from, options),
       onSnapshot: (_from, header, chunks) => store.receiveSnapshot(header, chunks),
       onUnreachable: (address) => this.storage.peerLost(address),
-      newestStartOf: (storeId) => this.prophetRole?.service.newestStartOf(storeId),
+      recordOf: (storeId) => this.prophetRole?.service.recordOf(storeId),
       onLeftBehind: (error) => this.fatal(error),
     };
   }

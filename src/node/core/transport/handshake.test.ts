@@ -6,7 +6,7 @@ import { utf8 } from '../../../lib/kernel/bytes.ts';
 import { NEVER_STARTED } from '../../../lib/kernel/cluster/incarnation.ts';
 import { type ClusterFacts, NO_FACTS } from '../../../lib/kernel/cluster/membership.ts';
 import { Hello } from '../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
-import { Handshake } from './handshake.ts';
+import { Handshake, type Registered } from './handshake.ts';
 
 /** `a b'` are the members a at a:1, and b at another address. */
 function listOf(names: string) {
@@ -22,18 +22,19 @@ function factsOf(names: string, revision = 1): ClusterFacts {
 
 function nodeOf(list: string, facts = NO_FACTS, supportedVersion = 2) {
   const heard: ClusterFacts[] = [];
+  const records = new Map<number, Registered>();
   const handshake = new Handshake({
     clusterId: 'c',
     address: `release-${supportedVersion}:1`,
     supportedVersion,
     prophetMembers: listOf(list),
-    newestStartOf: () => undefined,
+    recordOf: (storeId) => records.get(storeId),
     onLeftBehind: () => assert.fail('No cluster was recovered'),
     onFacts: (news) => heard.push(news),
   });
   handshake.identify({ storeId: 0, ...NEVER_STARTED, facts });
   const hello = () => Hello.decode(Hello.encode(handshake.hello(0)));
-  return { handshake, heard, hello };
+  return { handshake, heard, hello, records };
 }
 
 describe('two nodes with different lists of members', () => {
@@ -99,4 +100,34 @@ test('an open stream of an older release ends when the version is raised', () =>
   const facts = { clusterVersion: 2, membership: undefined };
   handshake.identify({ storeId: 0, ...NEVER_STARTED, facts });
   assert.throws(() => handshake.checkFence(peer), { code: 'UNSUPPORTED' });
+});
+
+describe('a Prophet member that has accepted a store and its clone', () => {
+  const ORIGINAL = { id: 1, address: 'original:1', incarnation: 50 };
+  const CLONE = { id: 1, address: 'clone:1', incarnation: 60 };
+
+  function memberOf() {
+    const { handshake, hello, records } = nodeOf('a b c');
+    const accept = ({ address, incarnation }: Registered, earlierIncarnations: number[]) => {
+      const start = { incarnation, newestIncarnation: incarnation, earlierIncarnations };
+      return handshake.verify({ ...hello(), fromStoreId: 1, fromAddress: address, ...start });
+    };
+    const original = accept(ORIGINAL, []);
+    accept(CLONE, [ORIGINAL.incarnation]);
+    return { handshake, records, original };
+  }
+
+  // The list may have to come from the original, if that leads Prophet.
+  test('recognizes the original without a list of stores', () => {
+    const { handshake, records, original } = memberOf();
+    records.set(1, ORIGINAL);
+    handshake.checkFence(original);
+  });
+
+  test('keeps a replaced original fenced despite a stale list', () => {
+    const { handshake, records, original } = memberOf();
+    records.set(1, CLONE);
+    handshake.learn([ORIGINAL]);
+    assert.throws(() => handshake.checkFence(original), { code: 'STORE_MISMATCH' });
+  });
 });

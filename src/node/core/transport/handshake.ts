@@ -83,15 +83,15 @@ export interface HandshakeOptions {
   readonly supportedVersion?: number | undefined;
   /** Called when a peer reports a higher cluster version or a newer membership. */
   readonly onFacts: (facts: ClusterFacts) => void;
-  /** The newest incarnation of a store that this node has recorded as a Prophet member, if any. */
-  readonly newestStartOf: (storeId: StoreId) => number | undefined;
+  /** The store as this node has recorded it as a Prophet member, if at all. */
+  readonly recordOf: (storeId: StoreId) => Registered | undefined;
   /** Called when a peer belongs to a later recovery of this node's cluster. */
   readonly onLeftBehind: (error: MatrixError) => void;
 }
 
 export class Handshake {
   readonly #onLeftBehind: HandshakeOptions['onLeftBehind'];
-  readonly #newestStartOf: HandshakeOptions['newestStartOf'];
+  readonly #recordOf: HandshakeOptions['recordOf'];
   readonly #clusterId: string;
   readonly #address: string;
   readonly #prophetMembers: string;
@@ -104,7 +104,7 @@ export class Handshake {
 
   constructor(options: HandshakeOptions) {
     this.#onLeftBehind = options.onLeftBehind;
-    this.#newestStartOf = options.newestStartOf;
+    this.#recordOf = options.recordOf;
     this.#clusterId = options.clusterId;
     this.#address = options.address;
     this.#prophetMembers = formatMembers(options.prophetMembers);
@@ -195,11 +195,9 @@ export class Handshake {
    * store, or its incarnation has registered. Otherwise it could be running on a copy of the data
    * directory while the original is still up. A store that Prophet has not listed is trusted.
    */
-  isTrusted({ storeId, address, newestIncarnation }: Peer): boolean {
-    const known = this.#registered.get(storeId);
-    return (
-      known === undefined || known.address === address || known.incarnation === newestIncarnation
-    );
+  isTrusted(peer: Peer): boolean {
+    const known = this.#registered.get(peer.storeId);
+    return known === undefined || isRegisteredAs(peer, known);
   }
 
   /** The newest facts that any peer has sent. */
@@ -224,16 +222,19 @@ export class Handshake {
     );
   }
 
+  /** What Prophet's list and this member's own state say about the store. Either may be stale. */
+  #recordsOf(storeId: StoreId): readonly Registered[] {
+    return [this.#registered.get(storeId), this.#recordOf(storeId)].filter((one) => !!one);
+  }
+
   /** Whether the process succeeds the newest known incarnation of its store. */
   #isSuccessor({
     storeId,
     newestIncarnation: incarnation,
     earlierIncarnations: earlier,
   }: Peer): boolean {
-    const known = [this.#registered.get(storeId)?.incarnation, this.#newestStartOf(storeId)];
-    return known.every(
-      (other) => other === undefined || continuesFrom({ incarnation, earlier }, other),
-    );
+    const start = { incarnation, earlier };
+    return this.#recordsOf(storeId).every((known) => continuesFrom(start, known.incarnation));
   }
 
   /**
@@ -242,8 +243,10 @@ export class Handshake {
    * its address reveals it.
    */
   #isCopy(first: Peer, later: Peer): boolean {
-    if (!this.#isSuccessor(first)) return this.#isSuccessor(later);
-    return !this.isTrusted(first) && this.isTrusted(later);
+    if (!this.#isSuccessor(later)) return false;
+    const isRegistered = (peer: Peer): boolean =>
+      this.#recordsOf(peer.storeId).every((known) => isRegisteredAs(peer, known));
+    return !this.#isSuccessor(first) || (!isRegistered(first) && isRegistered(later));
   }
 
   /** Whichever side dialed, the node that was left behind finds out and must exit (ADR 0017). */
@@ -298,6 +301,10 @@ export class Handshake {
     this.#fences.set(peer.storeId, peer);
     forgetOldest(this.#fences, FENCES_MAX);
   }
+}
+
+function isRegisteredAs({ address, newestIncarnation }: Peer, known: Registered): boolean {
+  return known.address === address || known.incarnation === newestIncarnation;
 }
 
 function copiedClusterError({ fromAddress, prophetMembers }: Hello): MatrixError {

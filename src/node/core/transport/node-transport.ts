@@ -95,7 +95,7 @@ export class NodeTransport implements Transport {
         onLeftBehind,
         supportedVersion: options.supportedVersion,
         onFacts: (facts) => this.#handlers?.onFacts?.(facts),
-        newestStartOf: (storeId) => this.#handlers?.newestStartOf?.(storeId),
+        recordOf: (storeId) => this.#handlers?.recordOf?.(storeId),
       }),
       rejections: new RejectionLog({ clock, observer }),
       leftBehind: onLeftBehind,

@@ -82,8 +82,8 @@ export interface TransportHandlers {
   onClient?(link: ClientLink<OperateResponseInit>): LinkEvents<Uint8Array>;
   /** The connection to this address broke or could not be opened. The process may be down. */
   onUnreachable(address: string): void;
-  /** The newest incarnation of a store that this node has recorded as a Prophet member. */
-  newestStartOf?(storeId: number): number | undefined;
+  /** The store as this node has recorded it as a Prophet member. */
+  recordOf?(storeId: number): Registered | undefined;
   /** Reports the newest cluster version and Prophet membership that any peer has sent. */
   onFacts?(facts: ClusterFacts): void;
   /** The cluster was recovered without this node, which must exit (ADR 0017). */
