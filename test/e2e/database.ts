@@ -296,12 +296,16 @@ export async function missingReplicas(storesWanted: number): Promise<string> {
 
 export async function thinShards(up: readonly Store[]): Promise<string> {
   const isUp = new Set(up.map(({ id }) => id));
-  const thin = (await readShards()).find(({ replicas, leaderStoreId }) => {
-    const voters = replicas.filter(({ role, storeId }) => role === 'voter' && isUp.has(storeId));
-    const isFull = voters.length === REPLICATION && replicas.length === REPLICATION;
-    return !isFull || !isUp.has(leaderStoreId);
-  });
+  const thin = (await readShards()).find(
+    (shard) => !isReplicatedOn(isUp, shard) || !isUp.has(shard.leaderStoreId),
+  );
   return thin === undefined
     ? ''
     : `shard ${thin.id} is not fully replicated: ${JSON.stringify(thin)}`;
+}
+
+/** Whether the shard has all its voters on these stores, and no other replica. */
+export function isReplicatedOn(storeIds: ReadonlySet<number>, { replicas }: Shard): boolean {
+  const voters = replicas.filter(({ role, storeId }) => role === 'voter' && storeIds.has(storeId));
+  return voters.length === REPLICATION && replicas.length === REPLICATION;
 }

@@ -10,11 +10,12 @@ import {
   createDatabase,
   dataPods,
   fill,
+  isReplicatedOn,
   machineOf,
   NAME,
   NAMESPACE,
+  readShards,
   readStores,
-  thinShards,
   untilTrue,
 } from '../database.ts';
 import { isReady, kubectl } from '../kubernetes.ts';
@@ -90,8 +91,12 @@ async function untilReplicated(pod: string): Promise<number> {
     problem: async () =>
       (await dataPods()).some((one) => one.metadata.name === pod && isReady(one)) ? '' : pod,
   });
-  const up = (await readStores()).filter(({ state }) => state === 'up');
-  assert.equal(await thinShards(up), '');
+  // The next pod may be stopping already, so liveness and leaders prove nothing. Its volume is
+  // intact: only the earlier stores of a pod, which have lower ids, have lost their replicas.
+  const stores = (await readStores()).toSorted((a, b) => a.id - b.id);
+  const intact = new Set(new Map(stores.map(({ name, id }) => [name, id])).values());
+  const thin = (await readShards()).filter((shard) => !isReplicatedOn(intact, shard));
+  assert.deepEqual(thin, [], `${pod} is ready, but shards lack a replica`);
   return tookMs;
 }
 
