@@ -12,9 +12,10 @@ import { nativeJobs } from './native-jobs.ts';
 import { SecureCluster } from './secure-cluster.ts';
 
 const HELP = `Runs native and keyspace load with constant data on three nodes, with TLS, watches and clients that
-reconnect. Fails if the resident memory of a node still grows in the last third of the run. Needs Linux.
+reconnect. Fails if the resident memory of a node still grows in the last third of the run. Needs Linux,
+and a quiet machine: when a node has to wait for the cores, its memory peaks, and glibc keeps that memory.
 
-  npm run leaks -- [--minutes N]    default 60; logs and caches need about 20 minutes to fill
+  npm run leaks -- [--minutes N]    default 60; the logs fill in 20 minutes, but the block cache takes longer
 
 Exit codes: 0 the memory has levelled off, 1 it grows or the load has failed, 2 usage error.
 `;
