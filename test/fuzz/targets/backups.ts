@@ -157,7 +157,7 @@ function manifestWith(key: BackupKey | undefined): Uint8Array {
   };
   const origin = { name: NAME, clusterId: 'demo', takenAt: 1, isPerShard: false };
   const chunks = [{ ...CHUNK, end: EMPTY }];
-  const settings = { quotaBytes: 2 ** 31, retentionMs: 0 };
-  const keyspaces = [{ name: 'k', ...settings, revision: 7, chunks, leaseChunks: chunks }];
+  const config = { quotaBytes: 2 ** 31, retentionMs: 0 };
+  const keyspaces = [{ name: 'k', config, revision: 7, chunks, leaseChunks: chunks }];
   return encodeManifest({ ...origin, shards, keyspaces, policy }, { key, random });
 }

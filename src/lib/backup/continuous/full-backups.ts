@@ -91,7 +91,7 @@ export class FullBackups {
     let saved = this.#users.get(name);
     if (saved?.backupId !== backup.backupId) {
       const manifest = await readManifest(options, backup.name);
-      const users = manifest.keyspaces.find((one) => one.name === name)?.users ?? EMPTY;
+      const users = manifest.keyspaces.find((one) => one.name === name)?.config.users ?? EMPTY;
       saved = { backupId: backup.backupId, hash: hashOf(users) };
       this.#users.set(name, saved);
     }

@@ -12,6 +12,7 @@ import { EMPTY } from '../../kernel/bytes.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import { type Advance, type BackupContext, notify } from '../context.ts';
 import { type ChunkContent, Chunker } from '../format/chunker.ts';
+import type { KeyspaceConfig } from '../format/keyspace-config.ts';
 import { encodeKeyspaceKeys, encodeKeyspaceLeases } from '../format/keyspace-entries.ts';
 import { ALL_KEYS, type BackupKeyspace } from '../format/manifest-body.ts';
 import { callWithRetries, type RetriedCall } from '../tasks/retried-call.ts';
@@ -91,17 +92,14 @@ export async function copyKeyspace(
   status: KeyspaceStatus,
   revision?: number,
 ): Promise<BackupKeyspace> {
-  const { name, quotaBytes, retentionMs } = status;
+  const { name } = status;
   const start = revision !== undefined && { after: { revision, lastKey: EMPTY } };
   const first = await readPage(copy, { name, ...start });
   const leases = await callKeyspace(copy, {
     action: `read the leases of keyspace ${name}`,
     call: (call) => copy.keyspaces.leases(name, call),
   }).catch(rethrowAsChange);
-  const users = await callKeyspace(copy, {
-    action: `read the users of keyspace ${name}`,
-    call: (call) => copy.keyspaces.users(name, call),
-  }).catch(rethrowAsChange);
+  const config = await readConfig(copy, status);
   if (first.isLast) {
     // A further read fails if the keyspace was replaced before its leases and users were read.
     const lastKey = first.keys.at(-1)?.key ?? EMPTY;
@@ -124,9 +122,19 @@ export async function copyKeyspace(
   );
   copy.onRead(entries.length);
   await copy.limiter.pay(entries.length, copy.signal);
-  const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(status) };
-  const content = { chunks, leaseChunks, ...(users.length > 0 && { users }) };
-  return { name, ...settings, revision: first.revision, ...content };
+  return { name, config, revision: first.revision, chunks, leaseChunks };
+}
+
+export async function readConfig(
+  context: BackupContext & Pick<KeyspaceCopy, 'keyspaces'>,
+  status: KeyspaceStatus,
+): Promise<KeyspaceConfig> {
+  const { name, quotaBytes, retentionMs } = status;
+  const users = await callKeyspace(context, {
+    action: `read the users of keyspace ${name}`,
+    call: (call) => context.keyspaces.users(name, call),
+  }).catch(rethrowAsChange);
+  return { quotaBytes, retentionMs, ...raisedLimitsOf(status), ...(users.length > 0 && { users }) };
 }
 
 interface Reading {

@@ -2,9 +2,6 @@
 // policy.
 
 import { isKeyspaceName } from '../../api/keyspace/keyspace-name.ts';
-import type { KeyspaceSettings } from '../../api/keyspace/keyspace-service.ts';
-import { USERS_BYTES_MAX } from '../../api/keyspace/keyspace-users.ts';
-import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import type { Policy } from '../../auth/policy.ts';
 import {
   compareBytes,
@@ -25,6 +22,7 @@ import {
 import { base64In, toBase64 } from '../api/base64.ts';
 import { policyToJson, readPolicyJson } from '../api/policy-json.ts';
 import { CHUNK_BYTES_MAX, type Chunk } from './chunk.ts';
+import { configToJson, type KeyspaceConfig, readConfigJson } from './keyspace-config.ts';
 import { isChunkId } from './object-names.ts';
 
 export const ALL_KEYS: KeyRange = { start: EMPTY, end: EMPTY };
@@ -45,14 +43,13 @@ export interface BackupShard extends KeyRange {
 }
 
 /** One keyspace of a backup. keyspace-entries.ts describes the entries of its chunks. */
-export interface BackupKeyspace extends KeyspaceSettings {
+export interface BackupKeyspace {
   readonly name: string;
+  readonly config: KeyspaceConfig;
   /** The revision at which all its keys were read. */
   readonly revision: number;
   readonly chunks: readonly Chunk[];
   readonly leaseChunks: readonly Chunk[];
-  /** See `KeyspaceService.users`. Absent if there are none. */
-  readonly users?: Uint8Array;
 }
 
 export function bodyToJson({ shards, keyspaces, policy }: ManifestBody): JsonObject {
@@ -92,19 +89,10 @@ export function withEnds(chunks: readonly Omit<Chunk, 'end'>[], shard: KeyRange)
 }
 
 function keyspaceToJson(keyspace: BackupKeyspace): JsonObject {
-  const { name, quotaBytes, retentionMs, revision } = keyspace;
+  const { name, config, revision } = keyspace;
   const chunks = keyspace.chunks.map(chunkToJson);
   const leaseChunks = keyspace.leaseChunks.map(chunkToJson);
-  return {
-    name,
-    quotaBytes,
-    retentionMs,
-    ...raisedLimitsOf(keyspace),
-    revision,
-    chunks,
-    leaseChunks,
-    ...(keyspace.users && { users: toBase64(keyspace.users) }),
-  };
+  return { name, ...configToJson(config), revision, chunks, leaseChunks };
 }
 
 function chunkToJson({ id, start, keys, sizeBytes, storedBytes, hasTtls }: Chunk): JsonObject {
@@ -124,21 +112,11 @@ function readKeyspace(json: JsonObject): BackupKeyspace {
   if (!isKeyspaceName(name)) throw new Error('a keyspace has an invalid name');
   return {
     name,
-    quotaBytes: numberIn(json, 'quotaBytes'),
-    retentionMs: numberIn(json, 'retentionMs'),
-    ...('maxRequestBytes' in json && { maxRequestBytes: numberIn(json, 'maxRequestBytes') }),
-    ...('maxTxnOps' in json && { maxTxnOps: numberIn(json, 'maxTxnOps') }),
+    config: readConfigJson(json),
     revision: numberIn(json, 'revision'),
     chunks: readChunks(objectsIn(json, 'chunks'), ALL_KEYS),
     leaseChunks: readChunks(objectsIn(json, 'leaseChunks'), ALL_KEYS),
-    ...('users' in json && { users: readUsers(json) }),
   };
-}
-
-function readUsers(json: JsonObject): Uint8Array {
-  const users = base64In(json, 'users');
-  if (users.length > USERS_BYTES_MAX) throw new Error('a keyspace has too many users');
-  return users;
 }
 
 function readChunks(list: readonly JsonObject[], range: KeyRange): Chunk[] {

@@ -203,9 +203,9 @@ export function keyMismatch(
 }
 
 function formatOf(body: Scope & ManifestBody): number {
-  if (body.keyspaces.some(({ users }) => users !== undefined)) return USERS_FORMAT;
+  if (body.keyspaces.some(({ config }) => config.users !== undefined)) return USERS_FORMAT;
   if (body.onlyKeyspaces ?? body.missingKeyspaces) return PARTIAL_FORMAT;
-  if (body.keyspaces.some(hasRaisedLimits)) return REQUEST_LIMITS_FORMAT;
+  if (body.keyspaces.some(({ config }) => hasRaisedLimits(config))) return REQUEST_LIMITS_FORMAT;
   if (usesKeyspaces(body)) return KEYSPACE_FORMAT;
   return hasTtls(body) ? TTL_FORMAT : FIRST_FORMAT;
 }

@@ -76,10 +76,10 @@ export function conflictOf(job: Import, existing: KeyspaceStatus): string | unde
 /** No client sees the content until `openKeyspace`. A replacement keeps the live settings. */
 export function createKeyspace(context: ImportContext, job: Import): Promise<KeyspaceStatus> {
   const { name, keyspace, backup, revision: restored = keyspace.revision } = job;
-  const { quotaBytes, retentionMs } = keyspace;
+  const { quotaBytes, retentionMs } = keyspace.config;
   const settings = job.isReplacement
     ? { replace: true }
-    : { quotaBytes, retentionMs, ...raisedLimitsOf(keyspace) };
+    : { quotaBytes, retentionMs, ...raisedLimitsOf(keyspace.config) };
   const now = context.clock.wallNow();
   // With a wrong clock, the floor of the backup's time is still far above any lost revision.
   const isPlausible = now >= backup.takenAt && Number.isSafeInteger(versionFloorAt(now));
@@ -138,7 +138,7 @@ export async function checkCounts(
 }
 
 export function openKeyspace(context: ImportContext, job: Import): Promise<void> {
-  const { users = EMPTY } = job.keyspace;
+  const { users = EMPTY } = job.keyspace.config;
   return callWithRetries(context, {
     action: `open keyspace ${job.name}`,
     call: (call) => context.keyspaces.open({ name: job.name, source: sourceOf(job), users }, call),

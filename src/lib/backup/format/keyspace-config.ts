@@ -1,0 +1,39 @@
+// What belongs to a keyspace besides its keys and leases, and its JSON in a backup.
+
+import type { KeyspaceSettings } from '../../api/keyspace/keyspace-service.ts';
+import { USERS_BYTES_MAX } from '../../api/keyspace/keyspace-users.ts';
+import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
+import { type JsonObject, numberIn } from '../../kernel/json-reader.ts';
+import { base64In, toBase64 } from '../api/base64.ts';
+
+export interface KeyspaceConfig extends KeyspaceSettings {
+  /** See `KeyspaceService.users`. Absent if there are none. */
+  readonly users?: Uint8Array;
+}
+
+export function configToJson(config: KeyspaceConfig): JsonObject {
+  const { quotaBytes, retentionMs, users } = config;
+  return {
+    quotaBytes,
+    retentionMs,
+    ...raisedLimitsOf(config),
+    ...(users && { users: toBase64(users) }),
+  };
+}
+
+/** Throws an Error that says what is invalid. */
+export function readConfigJson(json: JsonObject): KeyspaceConfig {
+  return {
+    quotaBytes: numberIn(json, 'quotaBytes'),
+    retentionMs: numberIn(json, 'retentionMs'),
+    ...('maxRequestBytes' in json && { maxRequestBytes: numberIn(json, 'maxRequestBytes') }),
+    ...('maxTxnOps' in json && { maxTxnOps: numberIn(json, 'maxTxnOps') }),
+    ...('users' in json && { users: readUsers(json) }),
+  };
+}
+
+function readUsers(json: JsonObject): Uint8Array {
+  const users = base64In(json, 'users');
+  if (users.length > USERS_BYTES_MAX) throw new Error('a keyspace has too many users');
+  return users;
+}
