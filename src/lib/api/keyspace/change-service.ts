@@ -2,7 +2,7 @@
 
 import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
 import { numberIn, stringIn } from '../../kernel/json-reader.ts';
-import { type JsonOf, optional } from '../../kernel/json-shape.ts';
+import { type JsonOf, listOf, optional } from '../../kernel/json-shape.ts';
 import { decodeKeyspaceContent, encodeKeyspaceContent } from './keyspace-codec.ts';
 import type { KeyspaceContent, ReadLimit } from './keyspace-service.ts';
 
@@ -15,6 +15,10 @@ export const KEYSPACE_HEAD = {
   revision: numberIn,
   /** The node's time after it read the revision. All changes up to the revision are older. */
   at: numberIn,
+  /** The newest epochs, oldest first. Nodes of 0.2.0 omit this and `configTag`. */
+  epochs: optional(listOf({ id: stringIn, revision: numberIn })),
+  /** 16 hex digits that change with anything of the keyspace that a backup holds besides its keys. */
+  configTag: optional(stringIn),
 };
 
 export type KeyspaceHead = JsonOf<typeof KEYSPACE_HEAD>;
@@ -25,10 +29,23 @@ export interface ChangePosition {
   readonly subRevision: number;
 }
 
+/**
+ * The revisions that one leader wrote, from `revision` until the next epoch. The id is random, so a
+ * revision and the id of its epoch identify the whole history up to that revision, even in a cluster
+ * that has returned to copies of its volumes and uses its revisions and Raft terms again.
+ */
+export interface Epoch {
+  /** 16 hex digits. All are zero for the revisions before the first recorded epoch. */
+  readonly id: string;
+  readonly revision: number;
+}
+
 export interface ChangeQuery {
   readonly name: string;
   readonly from: ChangePosition;
   readonly lastRevision: number;
+  /** The id of the epoch that `lastRevision` must belong to. */
+  readonly epoch?: string | undefined;
 }
 
 /**
@@ -43,13 +60,18 @@ export interface ChangePage extends KeyspaceContent {
 export interface ChangeService {
   /** Linearizable. */
   head(name: string, limit: ReadLimit): Promise<KeyspaceHead>;
-  /** Fails with HISTORY_GONE if the first change is compacted. */
+  /** Fails with HISTORY_GONE if the first change is compacted, or if the epoch differs. */
   read(query: ChangeQuery, limit: ReadLimit): Promise<ChangePage>;
 }
 
 /** The position at which exactly the changes up to this revision are visible. */
 export function positionAfter(revision: number): ChangePosition {
   return { revision: revision + 1, subRevision: 0 };
+}
+
+/** Undefined if the revision is older than all the epochs, which must be sorted oldest first. */
+export function epochAt(epochs: readonly Epoch[], revision: number): string | undefined {
+  return epochs.findLast((epoch) => epoch.revision <= revision)?.id;
 }
 
 export function comparePositions(a: ChangePosition, b: ChangePosition): number {
