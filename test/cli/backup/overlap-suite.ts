@@ -162,9 +162,14 @@ class Location {
       put: (name, ...rest) => before(`put ${name}`).then(() => store.put(name, ...rest)),
       get: (name, ...rest) => before(`get ${name}`).then(() => store.get(name, ...rest)),
       delete: (name, ...rest) => before(`delete ${name}`).then(() => store.delete(name, ...rest)),
-      async *list(prefix, signal) {
+      async deleteMany(names, ...rest) {
+        for (const name of names) await before(`delete ${name}`);
+        await store.deleteMany(names, ...rest);
+      },
+      folders: (name, ...rest) => before(`list ${name}`).then(() => store.folders(name, ...rest)),
+      async *list(prefix, ...rest) {
         await before(`list ${prefix}`);
-        for await (const object of store.list(prefix, signal)) {
+        for await (const object of store.list(prefix, ...rest)) {
           yield { ...object, modifiedAt: object.modifiedAt - ageOf(object.name) };
         }
       },

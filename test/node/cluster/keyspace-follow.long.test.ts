@@ -98,7 +98,9 @@ function beforeWrites(hook: (name: string) => unknown): ObjectStore {
     },
     get: store.get.bind(store),
     list: store.list.bind(store),
+    folders: store.folders.bind(store),
     delete: store.delete.bind(store),
+    deleteMany: store.deleteMany.bind(store),
     close() {},
   };
 }

@@ -10,9 +10,12 @@ import type { Random } from '../../kernel/random.ts';
 import type { ObjectStore, StoredObject } from '../api/object-store.ts';
 import { newTemporaryObject } from '../format/object-names.ts';
 import { throwIfCancelled } from '../tasks/cancellation.ts';
+import { forEachConcurrently } from '../tasks/task-group.ts';
 
 /** Setgid and group-writable, as Kubernetes makes a volume for a pod with `fsGroup`. */
 const SHARED_BITS = 0o2020;
+/** Concurrent system calls of one listing or delete, to hide a network file system's latency. */
+const CALLS_MAX = 16;
 
 const PROBLEMS: Readonly<Record<string, readonly [ErrorCode, string?]>> = {
   ENOSPC: ['DISK_FULL', 'the disk is full'],
@@ -88,40 +91,81 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  async *list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject> {
-    const directory = this.#pathOf(prefix.slice(0, -1));
-    try {
-      const entries = await readdir(directory, { withFileTypes: true }).catch(ignoring('ENOENT'));
-      for (const entry of entries ?? []) {
-        throwIfCancelled(signal);
-        const name = `${prefix}${entry.name}`;
-        if (entry.isDirectory()) {
-          if (isObjectName(name)) yield* this.list(`${name}/`, signal);
-          continue;
-        }
-        // The file may have been deleted or renamed since the directory was read.
-        const stats = await stat(join(directory, entry.name)).catch(ignoring('ENOENT'));
-        if (stats?.isFile()) yield { name, sizeBytes: stats.size, modifiedAt: stats.mtimeMs };
+  async *list(prefix: string, signal?: AbortSignal, startAfter = ''): AsyncIterable<StoredObject> {
+    const names = (await this.#entries(prefix, signal))
+      .map((entry) => prefix + entry)
+      .filter((name) => name > startAfter)
+      .sort();
+    for (let at = 0; at < names.length; at += CALLS_MAX) {
+      throwIfCancelled(signal);
+      const batch = names.slice(at, at + CALLS_MAX);
+      const objects = await Promise.all(batch.map((name) => this.#describe(name)));
+      for (const [index, name] of batch.entries()) {
+        const object = objects[index];
+        if (object !== undefined) yield object;
+        else if (name.endsWith('/')) yield* this.list(name, signal);
       }
-    } catch (error) {
-      throw translate(error, `list ${directory}`);
     }
   }
 
-  async delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void> {
-    throwIfCancelled(signal);
-    beforeAttempt?.();
-    const path = this.#pathOf(name);
+  async folders(prefix: string, signal?: AbortSignal): Promise<string[]> {
+    const folders = (await this.#entries(prefix, signal)).filter((entry) => entry.endsWith('/'));
+    return folders.map((folder) => folder.slice(0, -1)).sort();
+  }
+
+  delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void> {
+    return this.deleteMany([name], signal, beforeAttempt);
+  }
+
+  async deleteMany(
+    names: readonly string[],
+    signal?: AbortSignal,
+    beforeAttempt?: () => void,
+  ): Promise<void> {
+    const items = names.map((name) => this.#pathOf(name));
+    const changed = new Set<string>();
     try {
-      await unlink(path);
+      await forEachConcurrently({ items, tasksMax: CALLS_MAX, signal }, async (path) => {
+        beforeAttempt?.();
+        try {
+          await unlink(path);
+          changed.add(dirname(path));
+        } catch (error) {
+          if (systemCodeOf(error) !== 'ENOENT') throw translate(error, `delete ${path}`);
+        }
+      });
+    } finally {
       // Otherwise a crash could bring back a manifest whose chunks are gone.
-      await syncDirectory(dirname(path));
-    } catch (error) {
-      if (systemCodeOf(error) !== 'ENOENT') throw translate(error, `delete ${path}`);
+      await forEachConcurrently(
+        { items: changed, tasksMax: CALLS_MAX, signal: undefined },
+        (path) => syncDirectory(path).catch(failing(`delete from ${path}`)),
+      );
     }
   }
 
   close(): void {}
+
+  /** The names inside a folder. Those of folders end in a slash, so that they sort as in S3. */
+  async #entries(prefix: string, signal: AbortSignal | undefined): Promise<string[]> {
+    throwIfCancelled(signal);
+    const path = this.#pathOf(prefix.slice(0, -1));
+    const entries = await readdir(path, { withFileTypes: true })
+      .catch(ignoring('ENOENT'))
+      .catch(failing(`list ${path}`));
+    return (entries ?? [])
+      .filter((entry) => !entry.isDirectory() || isObjectName(entry.name))
+      .map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name));
+  }
+
+  async #describe(name: string): Promise<StoredObject | undefined> {
+    if (name.endsWith('/')) return undefined;
+    const path = join(this.location, name);
+    // The file may have been deleted or renamed since the directory was read.
+    const stats = await stat(path)
+      .catch(ignoring('ENOENT'))
+      .catch(failing(`list ${dirname(path)}`));
+    return stats?.isFile() ? { name, sizeBytes: stats.size, modifiedAt: stats.mtimeMs } : undefined;
+  }
 
   #pathOf(name: string): string {
     if (isObjectName(name)) return join(this.location, name);
@@ -166,6 +210,12 @@ async function syncDirectory(path: string): Promise<void> {
   } finally {
     await directory.close();
   }
+}
+
+function failing(action: string): (error: unknown) => never {
+  return (error) => {
+    throw translate(error, action);
+  };
 }
 
 function translate(error: unknown, action: string): MatrixError {

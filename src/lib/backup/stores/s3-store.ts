@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import {
   DeleteObjectCommand,
+  DeleteObjectsCommand,
   GetObjectCommand,
   type GetObjectCommandOutput,
   ListObjectsV2Command,
@@ -122,12 +123,14 @@ export class S3Store implements ObjectStore {
     });
   }
 
-  async *list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject> {
+  async *list(
+    prefix: string,
+    signal?: AbortSignal,
+    startAfter?: string,
+  ): AsyncIterable<StoredObject> {
     const root = this.#options.settings.prefix;
-    const request = { Prefix: root + prefix, MaxKeys: this.#limits.pageObjectsMax };
-    let token: string | undefined;
-    do {
-      const page = await this.#listPage({ ...request, ContinuationToken: token }, { signal });
+    const request = { Prefix: root + prefix, StartAfter: startAfter && root + startAfter };
+    for await (const page of this.#pages(request, signal)) {
       for (const { Key, Size, LastModified, StorageClass } of page.Contents ?? []) {
         // Web consoles create an empty object that ends in a slash for each folder.
         if (Key === undefined || Key.endsWith('/')) continue;
@@ -140,13 +143,19 @@ export class S3Store implements ObjectStore {
         const modifiedAt = LastModified?.getTime() ?? this.#options.clock.wallNow();
         yield { name: Key.slice(root.length), sizeBytes: Size ?? 0, modifiedAt };
       }
-      const next = page.IsTruncated === false ? undefined : page.NextContinuationToken;
-      if (next !== undefined && next === token) {
-        const reason = 'a listing returns the same page again';
-        throw s3Error('UNAVAILABLE', { settings: this.#options.settings, reason });
+    }
+  }
+
+  async folders(prefix: string, signal?: AbortSignal): Promise<string[]> {
+    const request = { Prefix: this.#options.settings.prefix + prefix, Delimiter: '/' };
+    const names = new Set<string>();
+    for await (const page of this.#pages(request, signal)) {
+      for (const { Prefix } of page.CommonPrefixes ?? []) {
+        const name = Prefix?.slice(request.Prefix.length, -1);
+        if (name) names.add(name);
       }
-      token = next;
-    } while (token !== undefined);
+    }
+    return [...names].sort();
   }
 
   async delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void> {
@@ -161,6 +170,24 @@ export class S3Store implements ObjectStore {
     });
   }
 
+  async deleteMany(
+    names: readonly string[],
+    signal?: AbortSignal,
+    beforeAttempt?: () => void,
+  ): Promise<void> {
+    if (names.length === 0) return;
+    const { bucket, prefix } = this.#options.settings;
+    const Objects = names.map((name) => ({ Key: prefix + name }));
+    await this.#retry({ action: 'DeleteObject', signal, beforeAttempt }, async (options) => {
+      const command = new DeleteObjectsCommand({
+        Bucket: bucket,
+        Delete: { Objects, Quiet: true },
+      });
+      const [failure] = (await this.#client.send(command, options)).Errors ?? [];
+      if (failure) throw Object.assign(new Error(failure.Message), { name: failure.Code });
+    });
+  }
+
   close(): void {
     this.#client.destroy();
   }
@@ -168,6 +195,27 @@ export class S3Store implements ObjectStore {
   #address(name: string): { Bucket: string; Key: string } {
     const { bucket, prefix } = this.#options.settings;
     return { Bucket: bucket, Key: prefix + name };
+  }
+
+  async *#pages(
+    request: Omit<ListObjectsV2CommandInput, 'Bucket'>,
+    signal: AbortSignal | undefined,
+  ): AsyncIterable<ListObjectsV2CommandOutput> {
+    const MaxKeys = this.#limits.pageObjectsMax;
+    let token: string | undefined;
+    do {
+      const page = await this.#listPage(
+        { ...request, MaxKeys, ContinuationToken: token },
+        { signal },
+      );
+      yield page;
+      const next = page.IsTruncated === false ? undefined : page.NextContinuationToken;
+      if (next !== undefined && next === token) {
+        const reason = 'a listing returns the same page again';
+        throw s3Error('UNAVAILABLE', { settings: this.#options.settings, reason });
+      }
+      token = next;
+    } while (token !== undefined);
   }
 
   async #listPage(

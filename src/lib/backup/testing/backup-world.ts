@@ -152,13 +152,21 @@ export class BackupWorld {
         await before({ method: 'get', name });
         return store.get(name, bytesMax, signal);
       },
-      async *list(name, signal) {
+      async *list(name, signal, startAfter) {
         await before({ method: 'list', name });
-        yield* store.list(name, signal);
+        yield* store.list(name, signal, startAfter);
+      },
+      async folders(name, signal) {
+        await before({ method: 'list', name });
+        return store.folders(name, signal);
       },
       async delete(name, signal, beforeAttempt) {
         await before({ method: 'delete', name });
         return store.delete(name, signal, beforeAttempt);
+      },
+      async deleteMany(names, signal, beforeAttempt) {
+        await Promise.all(names.map(async (name) => before({ method: 'delete', name })));
+        return store.deleteMany(names, signal, beforeAttempt);
       },
       close() {},
     };

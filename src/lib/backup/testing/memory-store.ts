@@ -1,8 +1,9 @@
 // An ObjectStore in memory, for tests and the simulator.
 
+import { assert } from '../../kernel/assert.ts';
 import type { Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { ObjectStore, StoredObject } from '../api/object-store.ts';
+import { DELETE_OBJECTS_MAX, type ObjectStore, type StoredObject } from '../api/object-store.ts';
 import { throwIfCancelled } from '../tasks/cancellation.ts';
 
 export class MemoryStore implements ObjectStore {
@@ -28,17 +29,39 @@ export class MemoryStore implements ObjectStore {
     throw new MatrixError('TOO_LARGE', `${name} has more than ${bytesMax} bytes`);
   }
 
-  async *list(prefix: string, signal?: AbortSignal): AsyncIterable<StoredObject> {
+  async *list(prefix: string, signal?: AbortSignal, startAfter = ''): AsyncIterable<StoredObject> {
     throwIfCancelled(signal);
-    for (const [name, { bytes, modifiedAt }] of [...this.objects]) {
-      if (name.startsWith(prefix)) yield { name, sizeBytes: bytes.length, modifiedAt };
+    const found = [...this.objects].filter(
+      ([name]) => name.startsWith(prefix) && name > startAfter,
+    );
+    for (const [name, { bytes, modifiedAt }] of found.sort(([a], [b]) => (a < b ? -1 : 1))) {
+      yield { name, sizeBytes: bytes.length, modifiedAt };
     }
   }
 
-  async delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void> {
+  async folders(prefix: string, signal?: AbortSignal): Promise<string[]> {
+    throwIfCancelled(signal);
+    const names = new Set<string>();
+    for (const name of this.objects.keys()) {
+      const end = name.startsWith(prefix) ? name.indexOf('/', prefix.length) : -1;
+      if (end !== -1) names.add(name.slice(prefix.length, end));
+    }
+    return [...names].sort();
+  }
+
+  delete(name: string, signal?: AbortSignal, beforeAttempt?: () => void): Promise<void> {
+    return this.deleteMany([name], signal, beforeAttempt);
+  }
+
+  async deleteMany(
+    names: readonly string[],
+    signal?: AbortSignal,
+    beforeAttempt?: () => void,
+  ): Promise<void> {
+    assert(names.length <= DELETE_OBJECTS_MAX, 'Too many objects for one delete');
     throwIfCancelled(signal);
     beforeAttempt?.();
-    this.objects.delete(name);
+    for (const name of names) this.objects.delete(name);
   }
 
   close(): void {}

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
 import { equalBytes, utf8 } from '../../kernel/bytes.ts';
-import type { ObjectStore, StoredObject } from '../api/object-store.ts';
+import { DELETE_OBJECTS_MAX, type ObjectStore, type StoredObject } from '../api/object-store.ts';
 
 /** `open` returns an empty location. The suite closes it. */
 export function describeObjectStore(
@@ -33,16 +33,18 @@ export function describeObjectStore(
       }
     });
 
-    test('delete() keeps the object if its check fails', async (store) => {
+    test('delete() and deleteMany() keep the object if the check fails', async (store) => {
       await store.put('a/b', utf8('x'));
-      const deleting = store.delete('a/b', undefined, () => assert.fail('Too late'));
-      await assert.rejects(deleting, /Too late/);
+      const check = (): void => assert.fail('Too late');
+      await assert.rejects(store.delete('a/b', undefined, check), /Too late/);
+      await assert.rejects(store.deleteMany(['a/b', 'a/c'], undefined, check), /Too late/);
       assert.equal((await store.get('a/b', 1))?.length, 1);
     });
 
     test('an empty location has no objects', async (store) => {
       assert.equal(await store.get('backups/a.json', 10), undefined);
       assert.deepEqual(await listed(store, 'backups/'), []);
+      assert.deepEqual(await store.folders('backups/'), []);
     });
 
     test('get() rejects an object above the limit with TOO_LARGE', async (store) => {
@@ -70,6 +72,39 @@ export function describeObjectStore(
       );
     });
 
+    test('list() returns a folder in ascending order, after any name', async (store) => {
+      const names = Array.from({ length: 20 }, (_, at) => `a/b/${(at * 7) % 20}-x`);
+      await Promise.all([...names, 'a/a', 'a/c'].map((name) => store.put(name, utf8('1'))));
+      names.sort();
+      assert.deepEqual(await namesOf(store.list('a/b/')), names);
+      for (const startAfter of ['a/b/!', 'a/b/0-x', 'a/b/17', 'a/b/17-x', 'a/b/9-x', 'a/b/z']) {
+        assert.deepEqual(
+          await namesOf(store.list('a/b/', undefined, startAfter)),
+          names.filter((name) => name > startAfter),
+        );
+      }
+    });
+
+    test('list() skips the folders before startAfter too', async (store) => {
+      await Promise.all(['a/b/z', 'a/c', 'a/d/a'].map((name) => store.put(name, utf8('1'))));
+      assert.deepEqual(await namesOf(store.list('a/', undefined, 'a/c')), ['a/d/a']);
+    });
+
+    test('folders() returns the folders directly inside the prefix', async (store) => {
+      const names = ['a/d/1', 'a/b/1', 'a/b/2', 'a/b-c/x/1', 'a/c', 'a/e/1', 'ab/f/1'];
+      await Promise.all(names.map((name) => store.put(name, utf8('1'))));
+      assert.deepEqual(await store.folders('a/'), ['b', 'b-c', 'd', 'e']);
+      assert.deepEqual(await store.folders('a/b/'), []);
+    });
+
+    test('deleteMany() removes objects of several folders, and accepts missing ones', async (store) => {
+      await Promise.all(['a/b/1', 'a/b/2', 'a/c/1'].map((name) => store.put(name, utf8('1'))));
+      const missing = Array.from({ length: DELETE_OBJECTS_MAX - 2 }, (_, at) => `a/d/${at}`);
+      await store.deleteMany([]);
+      await store.deleteMany(['a/b/1', ...missing, 'a/c/1']);
+      assert.deepEqual(await namesOf(store.list('a/')), ['a/b/2']);
+    });
+
     test('list() gives the time of the last write in milliseconds', async (store) => {
       await store.put('locks/a', utf8('1'));
       const [object] = await listed(store, 'locks/');
@@ -95,10 +130,18 @@ export function describeObjectStore(
       await assert.rejects(store.put('a/c', utf8('2'), signal));
       await assert.rejects(store.get('a/b', 10, signal));
       await assert.rejects(store.delete('a/b', signal));
+      await assert.rejects(store.deleteMany(['a/b', 'a/c'], signal));
+      await assert.rejects(store.folders('a/', signal));
       await assert.rejects(store.list('a/', signal)[Symbol.asyncIterator]().next());
       assert.equal((await listed(store, 'a/')).length, 1);
     });
   });
+}
+
+async function namesOf(objects: AsyncIterable<StoredObject>): Promise<string[]> {
+  const names: string[] = [];
+  for await (const { name } of objects) names.push(name);
+  return names;
 }
 
 async function listed(store: ObjectStore, prefix: string): Promise<StoredObject[]> {
