@@ -1724,6 +1724,18 @@ paths:
                   historyId: { type: string, description: 'Changes when the keyspace is created again, or its cluster recovered.' }
                   revision: { type: integer }
                   at: { type: integer, description: "The node's time after the read, in milliseconds since 1970." }
+                  epochs:
+                    type: array
+                    description: |
+                      The newest 32 epochs, oldest first. Each leader begins one with a random id, so a revision and its epoch identify the
+                      whole history up to that revision. The id of the revisions before cluster version 18 is all zeros.
+                    items:
+                      type: object
+                      required: [id, revision]
+                      properties:
+                        id: { type: string, pattern: '^[0-9a-f]{16}$' }
+                        revision: { type: integer, description: The first revision of the epoch. }
+                  configTag: { type: string, description: Changes with anything that a backup holds besides keys and leases. }
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
@@ -1733,6 +1745,7 @@ paths:
       - { name: revision, in: query, required: true, description: The first revision., schema: { type: integer, minimum: 1 } }
       - { name: skip, in: query, description: The number of its changes on earlier pages., schema: { type: integer, minimum: 0 } }
       - { name: last, in: query, required: true, description: The last revision., schema: { type: integer, minimum: 1 } }
+      - { name: epoch, in: query, description: The id of the epoch that `last` must belong to., schema: { type: string, pattern: '^[0-9a-f]{16}$' } }
       - $ref: '#/components/parameters/timeout'
       - $ref: '#/components/parameters/timeoutHeader'
     get:
@@ -1740,7 +1753,7 @@ paths:
       operationId: readKeyspaceChanges
       x-permission: authenticated
       summary: Reads one page of changes, of about 1 MiB
-      description: Responds with 410 if the first change is compacted. Needs `admin`, or the permission for this keyspace.
+      description: Responds with 410 if the first change is compacted, or if `last` is no revision of `epoch`. Needs `admin`, or the permission for this keyspace.
       responses:
         '200':
           description: |

@@ -40,6 +40,8 @@ export interface Epoch {
   readonly revision: number;
 }
 
+export const ZERO_EPOCH: Epoch = { id: '0'.repeat(16), revision: 0 };
+
 export interface ChangeQuery {
   readonly name: string;
   readonly from: ChangePosition;
@@ -60,7 +62,10 @@ export interface ChangePage extends KeyspaceContent {
 export interface ChangeService {
   /** Linearizable. */
   head(name: string, limit: ReadLimit): Promise<KeyspaceHead>;
-  /** Fails with HISTORY_GONE if the first change is compacted, or if the epoch differs. */
+  /**
+   * Fails with HISTORY_GONE if the first change is compacted. With `epoch`, it also does if
+   * `lastRevision` belongs to another epoch or is in the future.
+   */
   read(query: ChangeQuery, limit: ReadLimit): Promise<ChangePage>;
 }
 
@@ -72,6 +77,10 @@ export function positionAfter(revision: number): ChangePosition {
 /** Undefined if the revision is older than all the epochs, which must be sorted oldest first. */
 export function epochAt(epochs: readonly Epoch[], revision: number): string | undefined {
   return epochs.findLast((epoch) => epoch.revision <= revision)?.id;
+}
+
+export function isEpochId(text: string): boolean {
+  return /^[0-9a-f]{16}$/.test(text);
 }
 
 export function comparePositions(a: ChangePosition, b: ChangePosition): number {

@@ -70,8 +70,11 @@ export const CATALOG_VERSION = 16;
 /** A keyspace has users, roles and client authorities of its own. */
 export const KEYSPACE_AUTH_VERSION = 17;
 
+/** A keyspace records the epochs of its history. */
+export const EPOCH_VERSION = 18;
+
 /** The highest version that this release supports. */
-export const SUPPORTED_CLUSTER_VERSION = 17;
+export const SUPPORTED_CLUSTER_VERSION = 18;
 
 /** A version from the wire, where older releases leave the field at 0. */
 export function reportedVersion(version: number | undefined): number {

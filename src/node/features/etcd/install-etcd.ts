@@ -76,10 +76,17 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
   const usage = new UsageMeter({ ...onStore, reachedLimits: (one) => reachedLimits(one, onStore) });
   const thread = new ThreadShare({ clock, usage });
-  const { clusterVersion } = options;
+  const { clusterVersion, random } = options;
   const addresses = new KeyspaceAddresses();
   const catalog = new CatalogLink(options);
-  const leader = new KeyspaceLeader({ ...onStore, thread, clusterVersion, addresses, catalog });
+  const leader = new KeyspaceLeader({
+    ...onStore,
+    random,
+    thread,
+    clusterVersion,
+    addresses,
+    catalog,
+  });
   store.addService(leader);
   store.addService(new SpaceReview(onStore));
   store.addService(usage);

@@ -11,7 +11,7 @@ export function changeRoutes(changes: ChangeService): Route[] {
       ...GET,
       path: '/v1/keyspaces/{name}/head',
       permission: 'authenticated',
-      summary: 'The newest revision of a keyspace, with the time and the id of its history',
+      summary: 'The newest revision of a keyspace, with the time, its epochs and its config tag',
       handle: async (request) =>
         jsonResponse(await changes.head(nameOf(request), authorizeRead(request, 'monitor'))),
     },
@@ -19,8 +19,8 @@ export function changeRoutes(changes: ChangeService): Route[] {
       ...GET,
       path: '/v1/keyspaces/{name}/changes',
       permission: 'authenticated',
-      summary: 'Reads one binary page of the changes of a keyspace: ?revision=&skip=&last=',
-      query: ['revision', 'skip', 'last'],
+      summary: 'Reads one binary page of the changes of a keyspace: ?revision=&skip=&last=&epoch=',
+      query: ['revision', 'skip', 'last', 'epoch'],
       isRaw: true,
       handle: (request) => {
         const limit = authorizeRead(request, 'admin');
@@ -29,9 +29,10 @@ export function changeRoutes(changes: ChangeService): Route[] {
         if (revision === undefined || lastRevision === undefined)
           throw invalid('Parameters revision and last are required');
         const from = { revision, subRevision: query.integer('skip') ?? 0 };
+        const epoch = query.text('epoch');
         return binaryResponse(request, async () =>
           encodeChangePage(
-            await changes.read({ name: nameOf(request), from, lastRevision }, limit),
+            await changes.read({ name: nameOf(request), from, lastRevision, epoch }, limit),
           ),
         );
       },

@@ -1,23 +1,28 @@
 // Serves the history of a keyspace to its backups (ADR 0074).
 
+import { createHash } from 'node:crypto';
 import { batchesOf } from '../../../../lib/api/keyspace/batches.ts';
-import type {
-  ChangePage,
-  ChangeQuery,
-  ChangeService,
-  KeyspaceHead,
+import {
+  type ChangePage,
+  type ChangeQuery,
+  type ChangeService,
+  isEpochId,
+  type KeyspaceHead,
+  ZERO_EPOCH,
 } from '../../../../lib/api/keyspace/change-service.ts';
 import { checkKeyspaceName } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceLease, ReadLimit } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { invalid } from '../../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceDescription } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import { etcdError } from '../etcd-error.ts';
+import { orZeroEpoch } from '../state/epochs.ts';
 import { contextOf, rethrowAsMatrixError } from './keyspace-admin.ts';
-import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
+import type { KeyspaceContext, KeyspaceRouter, Reply } from './keyspace-router.ts';
 import { EVERY_KEY } from './ranges.ts';
 
 export interface KeyspaceChangesOptions {
@@ -45,26 +50,31 @@ export class KeyspaceChanges implements ChangeService {
     const { clock, clusterId, prophet } = this.#options;
     const context = contextOf(checkKeyspaceName(name), limit);
     this.#instanceId ||= (await prophet.stores({}, limit.deadline)).instanceId;
-    const { header } = await this.#router.status(context).catch(rethrowAsMatrixError);
+    const reply = await this.#router.status(context).catch(rethrowAsMatrixError);
+    const { header, value } = reply;
     return {
       clusterId,
       ...(this.#instanceId && { instanceId: this.#instanceId }),
       historyId: header.clusterId.toString(16).padStart(16, '0'),
       revision: header.revision,
       at: Math.ceil(clock.wallNow()),
+      epochs: orZeroEpoch(value.epochs),
+      configTag: configTagOf(reply),
     };
   }
 
   async read(query: ChangeQuery, limit: ReadLimit): Promise<ChangePage> {
-    const { name, from, lastRevision } = query;
+    const { name, from, lastRevision, epoch } = query;
     if (from.revision < 1 || lastRevision < from.revision)
       throw invalid('The revisions must be at least 1, and in order');
+    if (epoch !== undefined && !isEpochId(epoch)) throw invalid('An epoch must have 16 hex digits');
     return await this.#read(query, contextOf(checkKeyspaceName(name), limit)).catch(
       rethrowAsMatrixError,
     );
   }
 
-  async #read({ from, lastRevision }: ChangeQuery, context: KeyspaceContext): Promise<ChangePage> {
+  async #read(query: ChangeQuery, context: KeyspaceContext): Promise<ChangePage> {
+    const { name, from, lastRevision, epoch } = query;
     const router = this.#router;
     const value = { from, lastRevision, watch: EVERY_CHANGE, reader: 0 };
     // The router does not queue reads of the history.
@@ -72,7 +82,12 @@ export class KeyspaceChanges implements ChangeService {
       router.read({ case: 'history', value }, 'history', context),
     );
     if (page.compacted > 0) throw etcdError('compacted');
-    if (header.revision < lastRevision) throw etcdError('futureRevision');
+    const isFuture = header.revision < lastRevision;
+    if (epoch !== undefined && (isFuture || epoch !== (page.epoch || ZERO_EPOCH.id))) {
+      const text = `Keyspace ${name} has no revision ${lastRevision} of epoch ${epoch}`;
+      throw new MatrixError('HISTORY_GONE', text);
+    }
+    if (isFuture) throw etcdError('futureRevision');
     const keys = page.events.map(({ kv }) => must(kv, 'An event must have a key'));
     const ids = new Set(keys.map(({ lease }) => lease).filter((id) => id !== 0n));
     const leases: KeyspaceLease[] = [];
@@ -89,4 +104,12 @@ export class KeyspaceChanges implements ChangeService {
     const { value } = await this.#router.read(call, 'lease', context);
     return { id, ttlSeconds: value.grantedTTL };
   }
+}
+
+/** Covers every field of a backup's `KeyspaceConfig`. */
+function configTagOf({ value, authTag }: Reply<KeyspaceDescription>): string {
+  const state = must(value.state, 'An open keyspace must have a state');
+  const { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps } = state;
+  const config = [quotaBytes, retentionMs, maxRequestBytes, maxTxnOps, authTag];
+  return createHash('sha256').update(config.join(' ')).digest('hex').slice(0, 16);
 }

@@ -24,7 +24,7 @@ const VISITED_CHANGES_MAX = 50_000;
 export function* readHistoryPage(
   { from, lastRevision, watch }: HistoryQuery,
   { revisions, flushed }: Source,
-): Steps<KeyspaceHistoryPage> {
+): Steps<Omit<KeyspaceHistoryPage, 'epoch'>> {
   const isWanted = watch && filterOf(watch);
   const read = (change: Change) => toKeyValue(change, revisions.valueOf(change, flushed));
   const events: Event[] = [];

@@ -5,6 +5,7 @@ import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import type { Random } from '../../../../lib/kernel/random.ts';
 import {
   type KeyspaceAuthSummary,
   type KeyspaceCommand,
@@ -33,6 +34,7 @@ import { reachedLimits } from './reached-limits.ts';
 import { splitOff } from './split-off.ts';
 
 export interface KeyspaceLeaderOptions extends StoreContext {
+  readonly random: Random;
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly addresses: KeyspaceAddresses;
   readonly disk: DiskAdmission;
@@ -240,6 +242,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       isFull: full.some((limit) => limit !== 'leases'),
       full,
       auth: machine && summaryOf(machine.auth),
+      epochs: [...(machine?.epochs ?? [])],
       indexBytes: machine?.indexBytesOf(machine.charged),
     };
     const authTag = machine?.auth.tag ?? 0;

@@ -2,6 +2,7 @@
 // called. A read runs in steps, on its keyspace's share of the thread. Commands are applied between
 // the steps, so a read uses one fixed position in the history.
 
+import { epochAt } from '../../../../lib/api/keyspace/change-service.ts';
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import { cancelled, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -17,6 +18,7 @@ import type { StoreContext } from '../../../core/store/store-context.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import { HELD_BYTES_MAX } from '../etcd-limits.ts';
 import { Authorizer } from '../state/auth/authorize.ts';
+import { orZeroEpoch } from '../state/epochs.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { checkRevision, planTransaction } from '../state/plan-transaction.ts';
 import { after, isBefore, type Position, rangeOf } from '../state/positions.ts';
@@ -174,6 +176,7 @@ export class KeyspaceReads {
     const { state, revisions } = leader.machine;
     if (from === undefined) throw invalid('Field from is missing');
     const last = Math.min(lastRevision || state.revision, state.revision);
+    const epoch = epochAt(orZeroEpoch(leader.machine.epochs), last) ?? 'forgotten';
     const source = { revisions, flushed: this.#options.flushed };
     const steps = readHistoryPage({ from, lastRevision: last, watch }, source);
     try {
@@ -183,11 +186,11 @@ export class KeyspaceReads {
       if (lastRevision > 0 && page.next?.subRevision !== 0)
         housekeeping.setSafePoint(reader, from.revision);
       else housekeeping.release(reader);
-      return { case: 'history', value: page };
+      return { case: 'history', value: { ...page, epoch } };
     } catch (error) {
       if (failureOf(error) !== 'compacted') throw error;
       const compacted = Math.max(state.compacted, state.trimmed + Math.sign(state.trimmedChanges));
-      return { case: 'history', value: { events: [], next: from, compacted } };
+      return { case: 'history', value: { events: [], next: from, compacted, epoch } };
     }
   }
 

@@ -5,9 +5,11 @@ import { toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import {
   COMPACTION_MARKER_VERSION,
+  EPOCH_VERSION,
   SLICED_VERSION,
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Random } from '../../../../lib/kernel/random.ts';
 import {
   type KeyspaceCommand,
   KeyspaceOutcome,
@@ -27,11 +29,13 @@ import { decodeTransaction } from '../state/transaction.ts';
 import { estimateCost } from './command-cost.ts';
 import { isAdmittedMarker } from './compaction-marker.ts';
 import { CostlyCalls } from './costly-calls.ts';
+import { EpochStamps } from './epoch-stamps.ts';
 import { type Call, type Leader, type Result, respond } from './leader-call.ts';
 import { needsMemory, requireRoomToServe } from './space-review.ts';
 
 export interface KeyspaceWritesOptions extends Pick<StoreContext, 'enqueue'> {
   readonly clock: Clock;
+  readonly random: Random;
   readonly shards: ShardAccess<KeyspaceMachine>;
   readonly disk: DiskAdmission;
   readonly memory: MemoryAdmission;
@@ -58,10 +62,12 @@ export class KeyspaceWrites {
   readonly #options: KeyspaceWritesOptions;
   /** Keeps a backlog of costly commands out of the log, where all others would wait for it. */
   readonly #costly: CostlyCalls;
+  readonly #epochs: EpochStamps;
 
   constructor(options: KeyspaceWritesOptions) {
     this.#options = options;
     this.#costly = new CostlyCalls(options.clock, 'writes');
+    this.#epochs = new EpochStamps(options.random);
   }
 
   async run(command: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
@@ -97,11 +103,24 @@ export class KeyspaceWrites {
     return respond(leader, { case: 'outcomes', value: { outcomes } });
   }
 
-  encode({ machine, term }: Leader, proposed: Proposed): Uint8Array {
+  encode(leader: Leader, proposed: Proposed): Uint8Array {
+    const { machine, term } = leader;
     const { session, action, isExempt, authTag, user } = proposed;
     const timestamp = needsTime(action) ? machine.clock.leaderTime(term) : undefined;
     const isSliced = this.#options.clusterVersion() >= SLICED_VERSION;
-    return encodeKeyspaceCommand({ session, timestamp, action, isSliced, isExempt, authTag, user });
+    const epoch = this.#epochs.next(leader);
+    const allowsEpochs = epoch !== '' && this.#options.clusterVersion() >= EPOCH_VERSION;
+    return encodeKeyspaceCommand({
+      session,
+      timestamp,
+      action,
+      isSliced,
+      isExempt,
+      authTag,
+      user,
+      epoch,
+      allowsEpochs,
+    });
   }
 
   #weigh({ machine }: Leader, { session, txn, authTag, user }: KeyspaceWrite): Write {

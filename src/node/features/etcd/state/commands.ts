@@ -1,5 +1,6 @@
 // The commands of a keyspace in the log, and their results.
 
+import { isEpochId } from '../../../../lib/api/keyspace/change-service.ts';
 import { concatBytes } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { CLIENT_ID_BYTES } from '../../../../lib/kernel/write-session.ts';
@@ -36,7 +37,17 @@ export function toCommand(
   session: KeyspaceCommand['session'],
   { authTag, user }: Issuer = CLUSTER,
 ): KeyspaceCommand {
-  return { session, timestamp: undefined, action, isSliced: false, isExempt: false, authTag, user };
+  return {
+    session,
+    timestamp: undefined,
+    action,
+    isSliced: false,
+    isExempt: false,
+    authTag,
+    user,
+    epoch: '',
+    allowsEpochs: false,
+  };
 }
 
 export function toResult(outcome: KeyspaceOutcome): KeyspaceResponse['result'] {
@@ -74,9 +85,10 @@ export function revisionAfter(
 }
 
 /** Rejects values that only a faulty peer can send, whose overflow would crash every replica. */
-function isWithinLimits({ session, timestamp = 0, action }: KeyspaceCommand): boolean {
+function isWithinLimits({ session, timestamp = 0, epoch, action }: KeyspaceCommand): boolean {
   if (session !== undefined && session.clientId.length !== CLIENT_ID_BYTES) return false;
   if (timestamp > START_MAX) return false;
+  if (epoch !== '' && !isEpochId(epoch)) return false;
   if (action.case === 'create' || action.case === 'replace')
     return action.value.revision <= START_MAX;
   if (action.case === 'openWithAuth') return (action.value.auth?.revision ?? 0) <= START_MAX;

@@ -9,11 +9,13 @@
 //
 //   none ─replace─► loading ─open (a swap), discard or delete─► purging ─purgeSpare─► none
 
+import type { Epoch } from '../../../../lib/api/keyspace/change-service.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { Steps } from '../../../../lib/kernel/steps.ts';
 import {
   type KeyspaceAmendment,
+  KeyspaceEpochs,
   type KeyspaceLease,
   type KeyspaceLoad,
   KeyspacePhase,
@@ -27,6 +29,7 @@ import { openRecord } from '../../../core/storage/checksum.ts';
 import { etcdError } from '../etcd-error.ts';
 import { AuthState } from './auth/auth-state.ts';
 import { Content } from './content.ts';
+import { withEpoch } from './epochs.ts';
 import type { Records } from './records.ts';
 
 export class Lifecycle {
@@ -36,6 +39,7 @@ export class Lifecycle {
   /** Defined exactly while `state.spare` is. */
   spare: Content | undefined;
   auth = AuthState.NONE;
+  epochs: Epoch[] = [];
 
   /** The contents are empty until `load`. */
   constructor(records: Records, state = KeyspaceState.decode(EMPTY)) {
@@ -47,9 +51,13 @@ export class Lifecycle {
 
   async load(reader: StateReader): Promise<void> {
     const { state, content, spare } = this;
-    const authKey = this.records.authKey();
-    const stored = reader.get(authKey);
-    if (stored !== undefined) this.auth = new AuthState(openRecord(authKey, stored).payload);
+    const read = (key: Uint8Array): Uint8Array => {
+      const record = reader.get(key);
+      return record === undefined ? EMPTY : openRecord(key, record).payload;
+    };
+    const auth = read(this.records.authKey());
+    if (auth.length > 0) this.auth = new AuthState(auth);
+    this.epochs = KeyspaceEpochs.decode(read(this.records.epochsKey())).epochs;
     await content.load(reader, state);
     if (state.spare !== undefined) await spare?.load(reader, state.spare);
   }
@@ -59,6 +67,14 @@ export class Lifecycle {
     this.auth = auth;
     if (auth.tag === 0) this.records.delete(this.records.authKey());
     else this.records.put(this.records.authKey(), auth.bytes);
+  }
+
+  /** The next revision belongs to this epoch. Only `isAllowed` lets a keyspace record its first. */
+  enterEpoch(id: string, isAllowed: boolean): void {
+    const last = this.epochs.at(-1);
+    if (last === undefined ? !isAllowed : last.id === id) return;
+    this.epochs = withEpoch(this.epochs, { id, revision: this.state.revision + 1 });
+    this.records.put(this.records.epochsKey(), KeyspaceEpochs.encode({ epochs: this.epochs }));
   }
 
   /** Throws EtcdError unless the keyspace is closed, and loading from this source. */
