@@ -17,7 +17,7 @@ export const KEYSPACE_HEAD = {
   at: numberIn,
   /** The newest epochs, oldest first. Nodes of 0.2.0 omit this and `configTag`. */
   epochs: optional(listOf({ id: stringIn, revision: numberIn })),
-  /** 16 hex digits that change with anything of the keyspace that a backup holds besides its keys. */
+  /** 16 hex digits that change with anything that a backup holds besides keys and leases. */
   configTag: optional(stringIn),
 };
 
@@ -31,8 +31,8 @@ export interface ChangePosition {
 
 /**
  * The revisions that one leader wrote, from `revision` until the next epoch. The id is random, so a
- * revision and the id of its epoch identify the whole history up to that revision, even in a cluster
- * that has returned to copies of its volumes and uses its revisions and Raft terms again.
+ * revision and the id of its epoch identify the whole history up to that revision, even in a
+ * cluster that has returned to copies of its volumes and uses its revisions and Raft terms again.
  */
 export interface Epoch {
   /** 16 hex digits. All are zero for the revisions before the first recorded epoch. */
