@@ -23,6 +23,11 @@ const IDLE_MS = 30_000;
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024;
 /** A line holds one object, and the API server stores objects of at most about 3 MB. */
 const LINE_LENGTH_MAX = 32 * 1024 * 1024;
+/**
+ * The API server parses the body of an apply as YAML 1.1, which rejects these characters or reads
+ * them as line breaks. JSON escapes only the control characters below them.
+ */
+const SPECIAL_IN_YAML = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 
 export class Connections {
   readonly #credentials: Credentials;
@@ -43,7 +48,7 @@ export class Connections {
   async open(exchange: Exchange, signal: AbortSignal): Promise<IncomingMessage> {
     const { method, path, contentType = JSON_TYPE, accept = JSON_TYPE } = exchange;
     const access = await this.#credentials.forRequest();
-    const body = exchange.body === undefined ? undefined : JSON.stringify(exchange.body);
+    const body = exchange.body === undefined ? undefined : encode(exchange.body);
     const headers = { ...access.headers, accept, 'user-agent': USER_AGENT };
     // Node.js does not frame the body of a DELETE request, so the length is set explicitly.
     const bodyHeaders =
@@ -102,4 +107,11 @@ export async function* readLines(response: IncomingMessage): AsyncGenerator<stri
     if (rest.length > LINE_LENGTH_MAX) throw new Error('a watch event is too large');
     yield* lines.filter((line) => line !== '');
   }
+}
+
+function encode(body: unknown): string {
+  return JSON.stringify(body).replace(
+    SPECIAL_IN_YAML,
+    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 }

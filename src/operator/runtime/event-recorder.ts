@@ -11,6 +11,7 @@ import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import type { ProcessPorts } from '../kube/process-ports.ts';
+import { storableText } from '../kube/storable-text.ts';
 
 export interface EventInput {
   readonly about: KubeObject;
@@ -45,7 +46,7 @@ const WRITE_AGAIN_MS = 60_000;
 const EVENTS_PER_REASON_MAX = 25;
 const EVENTS_MAX = 1_000;
 /** Length limits of the Events API. */
-const NOTE_LENGTH_MAX = 1_000;
+const NOTE_BYTES_MAX = 1_000;
 const WORD_LENGTH_MAX = 128;
 const NAME_LENGTH_MAX = 240;
 
@@ -159,7 +160,7 @@ export class EventRecorder {
       type,
       reason: reason.slice(0, WORD_LENGTH_MAX),
       action: (action ?? reason).slice(0, WORD_LENGTH_MAX),
-      note: message.slice(0, NOTE_LENGTH_MAX),
+      note: storableText(message, NOTE_BYTES_MAX),
       regarding: {
         apiVersion: about.apiVersion,
         kind: about.kind,
