@@ -6,7 +6,7 @@ import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT } from '../cluster/names.ts';
 import { part } from '../cluster/spec-fields.ts';
 import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
-import { CONTAINER_SECURITY, podSecurity } from '../objects/pod-template.ts';
+import { CONTAINER_SECURITY, DEFAULT_ACCOUNT, podSecurity } from '../objects/pod-template.ts';
 import { clientSecretName, labelsOf } from './names.ts';
 import { nodeImageOf } from './node-image.ts';
 import type { CommonSpec, Resource, S3Location, VolumeLocation } from './resources.ts';
@@ -91,7 +91,8 @@ export function mkvPod(input: MkvPodInput): JsonObject {
     spec: {
       // Each attempt of a Job gets its own pod, which keeps its log and its termination message.
       restartPolicy: isService ? 'Always' : 'Never',
-      serviceAccountName: location.type === 's3' ? location.serviceAccountName : undefined,
+      serviceAccountName:
+        (location.type === 's3' && location.serviceAccountName) || DEFAULT_ACCOUNT,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       securityContext: podSecurity(input),

@@ -28,6 +28,11 @@ export const CONTAINER_SECURITY: JsonObject = {
   readOnlyRootFilesystem: true,
   capabilities: { drop: ['ALL'] },
 };
+/**
+ * A template always names its ServiceAccount. The API server copies the name to the deprecated
+ * field `serviceAccount`, and restores it from there if it is removed (kubernetes#72519).
+ */
+export const DEFAULT_ACCOUNT = 'default';
 /** Matches the user in the image. */
 const USER_ID = 10_001;
 const USER_IDS = { runAsUser: USER_ID, runAsGroup: USER_ID, fsGroup: USER_ID };
@@ -95,7 +100,8 @@ export function podTemplate(input: TemplateInput): JsonObject {
     },
   };
   const merge = input.isLegacyMerge ? legacyMerge : overlay;
-  return withSettings(merge(template, spec[component].template), settingsSource(input));
+  const merged = withAccount(merge(template, spec[component].template));
+  return withSettings(merged, settingsSource(input));
 }
 
 export function podSecurity(input: Pick<TemplateInput, 'platformAssignsUserIds'>): JsonObject {
@@ -194,6 +200,13 @@ export function overlay(base: JsonObject, over: JsonObject): JsonObject {
 export function nodeOfTemplate(template: JsonObject): JsonObject | undefined {
   const containers = list(part(template, 'spec'), 'containers').filter(isObject);
   return containers.find(({ name }) => name === CONTAINER);
+}
+
+/** The user's template may have removed the name, or set only the deprecated field. */
+function withAccount(template: JsonObject): JsonObject {
+  const { serviceAccountName, serviceAccount } = part(template, 'spec');
+  if (serviceAccountName) return template;
+  return overlay(template, { spec: { serviceAccountName: serviceAccount || DEFAULT_ACCOUNT } });
 }
 
 /**
