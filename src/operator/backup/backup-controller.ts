@@ -6,7 +6,8 @@ import type { Clock } from '../../lib/kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { clusterNameOf } from '../cluster/spec-fields.ts';
 import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
-import { applyStatus, deleteObject, writeObject } from '../execute/object-writer.ts';
+import type { OwnerAdmissions } from '../execute/admissions.ts';
+import { applyStatus, deleteObject, hasStatus, writeObject } from '../execute/object-writer.ts';
 import {
   KINDS,
   type Kind,
@@ -40,6 +41,7 @@ import { receiptName } from './restore-receipt.ts';
 export interface BackupControllerOptions {
   readonly clock: Clock;
   readonly kube: KubeClient;
+  readonly admissions: OwnerAdmissions;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly imageRepository: string;
   readonly platformAssignsUserIds: boolean;
@@ -62,7 +64,7 @@ export async function reconcileResource(
   { kind, key }: { readonly kind: Kind; readonly key: ObjectKey },
   options: BackupControllerOptions,
 ): Promise<BackupPlan | undefined> {
-  const { kube, clock, imageRepository, platformAssignsUserIds } = options;
+  const { kube, admissions, clock, imageRepository, platformAssignsUserIds } = options;
   const resource: Resource | undefined = await kube.get(kind, key);
   if (resource === undefined || resource.metadata.deletionTimestamp !== undefined) return undefined;
   const planAnyBackup = isContinuous(resource) ? planContinuous : planBackup;
@@ -86,7 +88,8 @@ export async function reconcileResource(
     const conflictOf = (live: KubeObject): string =>
       isWorkloadOf(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
     if (planned.suspension !== undefined) await applyPatch(kube, planned.suspension);
-    if (planned.write !== undefined) await writeObject(planned.write, { kube, conflictOf });
+    if (planned.write !== undefined)
+      await writeObject(planned.write, { kube, conflictOf, admissions });
     for (const patch of planned.patches ?? []) await applyPatch(kube, patch);
     for (const job of planned.deleteJobs ?? []) await deleteObject(kube, job);
   } catch (error) {
@@ -156,7 +159,7 @@ async function writeStatus(
   resource: Resource,
   { status, kube, events }: BackupControllerOptions & Pick<BackupPlan, 'status'>,
 ): Promise<void> {
-  if (hashOf(status) === hashOf(resource.status)) return;
+  if (hasStatus(resource, status)) return;
   await applyStatus(kube, resource, status);
   for (const event of eventsOf(resource, status)) events.record(event);
 }

@@ -4,6 +4,7 @@
 import { must } from '../../lib/kernel/assert.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { LABELS } from '../cluster/names.ts';
+import { Admissions } from '../execute/admissions.ts';
 import { KINDS, type Kind, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
 import { UNAVAILABLE_WATCHES } from '../metrics.ts';
@@ -15,13 +16,14 @@ import { backupGaugesOf } from './backup-gauges.ts';
 import { ALL_WORKLOADS, RESOURCE_KINDS } from './names.ts';
 
 export interface BackupOperatorOptions
-  extends Omit<BackupControllerOptions, 'kube'>,
+  extends Omit<BackupControllerOptions, 'kube' | 'admissions'>,
     OptionalWatchesOptions {
   readonly gauges: Pick<StatusGauges, 'replace'>;
 }
 
 export class BackupOperator {
   readonly #options: BackupOperatorOptions;
+  readonly #admissions = new Admissions();
   readonly #queue: WorkQueue;
   readonly #watches: OptionalWatches;
 
@@ -74,7 +76,9 @@ export class BackupOperator {
     const [kindName, keyText = ''] = item.split(' ');
     const found = [...RESOURCE_KINDS.values()].find(({ kind }) => kind === kindName);
     const [kind, key] = [must(found, `Unknown kind in ${item}`), parseKey(keyText)];
-    const plan = await reconcileResource({ kind, key }, { ...this.#options, kube: api });
+    const options = { ...this.#options, kube: api, admissions: this.#admissions.of(item) };
+    const plan = await reconcileResource({ kind, key }, options);
+    if (plan === undefined) this.#admissions.forget(item);
     if (kind === KINDS.backup) gauges.replace(item, plan ? backupGaugesOf(key, plan.status) : []);
     if (plan?.requeueAfterMs !== undefined) this.#queue.addAfter(item, plan.requeueAfterMs);
   }

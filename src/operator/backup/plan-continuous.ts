@@ -3,6 +3,7 @@
 
 import type { Pod } from '../kube/objects.ts';
 import { isCovered } from '../objects/is-covered.ts';
+import { specHashOf } from '../objects/owned-object.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { isStopped } from '../status/restore-status.ts';
@@ -39,8 +40,9 @@ export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
       : undefined;
   const write = desired && live && isCovered(desired, live) ? undefined : desired;
   const process = spec.isSuspended ? SUSPENDED : describeProcess(world);
-  // The pod that runs now has the previous spec.
-  const ready = blocker ?? (write && process.status === 'True' ? STARTING : process);
+  // The pod that runs now has the previous spec. Any other difference may be a webhook's change.
+  const isOutdated = write !== undefined && specHashOf(write) !== specHashOf(live);
+  const ready = blocker ?? (isOutdated && process.status === 'True' ? STARTING : process);
   const { reason, message } = ready;
   const findings = {
     Ready: ready,

@@ -2,6 +2,7 @@
 // with POST, and an existing one is applied with its uid as a precondition.
 
 import type { Clock } from '../../lib/kernel/clock.ts';
+import { isObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { MANAGER } from '../cluster/names.ts';
 import { isOwnObject } from '../cluster/ownership.ts';
@@ -9,15 +10,17 @@ import type { KubeClient } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject, ManagedFieldsEntry } from '../kube/objects.ts';
 import { kindOf } from '../kube/resource-paths.ts';
+import { storableText } from '../kube/storable-text.ts';
+import { hashOf } from '../objects/hash.ts';
+import { admissionOf } from '../objects/is-covered.ts';
 import { describeConflict } from '../observe/conflicts.ts';
-import { admissionOf } from '../plan/object-changes.ts';
+import { Admissions, type OwnerAdmissions } from './admissions.ts';
 import { recreateSet } from './recreate-set.ts';
 
 export class ObjectWriter {
   readonly #kube: KubeClient;
   readonly #clock: Clock;
-  /** The result of the last apply, by cluster key and then by kind and name. */
-  readonly #admissions = new Map<string, Map<string, string>>();
+  readonly #admissions = new Admissions();
 
   constructor({ kube, clock }: { readonly kube: KubeClient; readonly clock: Clock }) {
     this.#kube = kube;
@@ -26,63 +29,75 @@ export class ObjectWriter {
 
   async write(desired: KubeObject, cluster: MatrixKVCluster): Promise<void> {
     if (await recreateSet(desired, { kube: this.#kube, clock: this.#clock, cluster })) return;
-    const response = await writeObject(desired, {
+    await writeObject(desired, {
       kube: this.#kube,
       conflictOf: (live) => (isOwnObject(live, cluster) ? '' : describeConflict(live, cluster)),
+      admissions: this.#admissions.of(formatKey(keyOf(cluster))),
     });
-    if (response === undefined) return;
-    const clusterKey = formatKey(keyOf(cluster));
-    const admissions = this.#admissions.get(clusterKey) ?? new Map<string, string>();
-    admissions.set(
-      `${desired.kind}/${desired.metadata.name}`,
-      admissionOf({ desired, live: response }),
-    );
-    this.#admissions.set(clusterKey, admissions);
   }
 
   admissionsOf(clusterKey: string): ReadonlySet<string> {
-    return new Set(this.#admissions.get(clusterKey)?.values());
+    return new Set(this.#admissions.of(clusterKey).values());
   }
 
   forget(clusterKey: string): void {
-    this.#admissions.delete(clusterKey);
+    this.#admissions.forget(clusterKey);
   }
 }
 
-/**
- * Returns the response to an apply, or undefined if it created the object. `conflictOf` returns why
- * an existing object is foreign, or '' if it is not.
- */
-export async function writeObject(
-  desired: KubeObject,
-  {
-    kube,
-    conflictOf,
-  }: { readonly kube: KubeClient; readonly conflictOf: (live: KubeObject) => string },
-): Promise<KubeObject | undefined> {
+interface WriteOptions {
+  readonly kube: KubeClient;
+  /** Returns why an existing object is foreign, or '' if it is not. */
+  readonly conflictOf: (live: KubeObject) => string;
+  readonly admissions: OwnerAdmissions;
+}
+
+/** The limit of a message in every CRD. */
+const STATUS_TEXT_BYTES_MAX = 32_768;
+
+/** Writes nothing if the object still is what the last apply of `desired` made of it. */
+export async function writeObject(desired: KubeObject, options: WriteOptions): Promise<void> {
+  const { kube, conflictOf, admissions } = options;
   const live = await kube.get(kindOf(desired), keyOf(desired), { withManagedFields: true });
   if (live === undefined) {
     await kube.create(desired);
-    return undefined;
+    return;
   }
   const conflict = conflictOf(live);
   if (conflict !== '') throw new Error(conflict);
+  const id = `${desired.kind}/${desired.metadata.name}`;
+  if (admissions.get(id) === admissionOf({ desired, live })) return;
   await takeOverCreatedFields(live, kube);
   const { uid = '' } = live.metadata;
-  return kube.apply({ ...desired, metadata: { ...desired.metadata, uid } });
+  const stored = await kube.apply({ ...desired, metadata: { ...desired.metadata, uid } });
+  admissions.set(id, admissionOf({ desired, live: stored }));
+}
+
+/** Whether `applyStatus` would change nothing. */
+export function hasStatus(of: KubeObject & { readonly status?: object }, status: object): boolean {
+  return hashOf(storable(status)) === hashOf(of.status);
 }
 
 /** The resourceVersion precondition keeps this status off a new object with the same name. */
 export async function applyStatus(kube: KubeClient, of: KubeObject, status: object): Promise<void> {
   const { apiVersion, kind } = of;
   const { name, namespace = 'default', resourceVersion = '' } = of.metadata;
-  const object = { apiVersion, kind, metadata: { name, namespace, resourceVersion }, status };
+  const metadata = { name, namespace, resourceVersion };
+  const object = { apiVersion, kind, metadata, status: storable(status) };
   await kube.apply(object, { subresource: 'status' });
 }
 
 /** The uid precondition protects a new object with the same name. */
 export async function deleteObject(kube: KubeClient, object: KubeObject): Promise<void> {
   await kube.delete(kindOf(object), keyOf(object), { uid: object.metadata.uid ?? '' });
+}
+
+/** A status quotes logs and errors, and one bad text must not keep all of it from being written. */
+function storable(value: unknown): unknown {
+  if (typeof value === 'string') return storableText(value, STATUS_TEXT_BYTES_MAX);
+  if (Array.isArray(value)) return value.map(storable);
+  if (!isObject(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, storable(field)]));
 }
 
 /**

@@ -11,14 +11,14 @@ import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { clusterKeyOf, clusterNameOf, HOUR_MS, MINUTE_MS } from '../cluster/spec-fields.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
+import type { Admissions } from '../execute/admissions.ts';
 import { signCertificate, validity } from '../execute/certificates.ts';
-import { applyStatus, deleteObject, writeObject } from '../execute/object-writer.ts';
+import { applyStatus, deleteObject, hasStatus, writeObject } from '../execute/object-writer.ts';
 import { KINDS, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { KEYSPACE_READY } from '../metrics.ts';
 import { conditionOf, trustedDatabaseOf, type World } from '../model/world.ts';
-import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
@@ -59,6 +59,7 @@ import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 export interface KeyspaceControllerOptions {
   readonly clock: Clock;
   readonly kube: KubeClient;
+  readonly admissions: Admissions;
   readonly database: DatabaseClient;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly gauges: Pick<StatusGauges, 'replace'>;
@@ -90,6 +91,7 @@ export async function reconcileKeyspace(
   const isDeleted = resource?.metadata.deletionTimestamp !== undefined;
   if (resource === undefined || (isDeleted && !resource.metadata.finalizers?.includes(FINALIZER))) {
     exportReady(key, { ...options, ready: undefined, cluster: undefined });
+    options.admissions.forget(formatKey(key));
     return undefined;
   }
   const context = { ...options, resource, full: NOT_REPORTED };
@@ -280,7 +282,8 @@ async function write(
       ? isCertificateOf(live, context)
       : isObjectOf(live, resource);
   const conflictOf = (live: KubeObject): string => (isOwn(live) ? '' : describeForeign(live));
-  await writeObject(object, { kube, conflictOf });
+  const admissions = context.admissions.of(formatKey(keyOf(resource)));
+  await writeObject(object, { kube, conflictOf, admissions });
 }
 
 async function patchMetadata(context: Context, change: JsonObject): Promise<void> {
@@ -295,7 +298,7 @@ async function writeStatus(
 ): Promise<void> {
   const conditions = withTimes({ Ready: ready, Full: full }, { resource, now: clock.wallNow() });
   const status = { observedGeneration: resource.metadata.generation ?? 0, conditions };
-  if (hashOf(status) === hashOf(resource.status)) return;
+  if (hasStatus(resource, status)) return;
   await applyStatus(kube, resource, status);
   const before = conditionOf(resource, 'Full');
   const hasEnded = before?.status === 'True' && full.status === 'False';

@@ -7,6 +7,7 @@ import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { LABELS } from '../cluster/names.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
+import { Admissions } from '../execute/admissions.ts';
 import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
@@ -18,7 +19,7 @@ import { NamespaceRevoker } from './namespace-revoker.ts';
 import { ALL_KEYSPACES } from './resource.ts';
 import { storedNameOf } from './stored-name.ts';
 
-export type KeyspaceOperatorOptions = Omit<KeyspaceControllerOptions, 'kube'> &
+export type KeyspaceOperatorOptions = Omit<KeyspaceControllerOptions, 'kube' | 'admissions'> &
   OptionalWatchesOptions;
 
 const STATS = { path: '/v1/stats', shape: { keyspaces: listOf(KEYSPACE_USAGE) } };
@@ -36,7 +37,7 @@ export class KeyspaceOperator {
       namespaces.length === 0 || namespaces.includes(namespace);
     const readCluster: typeof options.readCluster = async (key) =>
       isWatched(key) ? await options.readCluster(key) : undefined;
-    const common = { ...options, kube, readCluster };
+    const common = { ...options, kube, readCluster, admissions: new Admissions() };
     this.#revoker = new NamespaceRevoker({
       ...common,
       untilReconciled: (key) => this.#queue.untilRunEnds(formatKey(key)),

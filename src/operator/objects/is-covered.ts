@@ -4,6 +4,7 @@
 import { isObject } from '../../lib/kernel/json-reader.ts';
 import { isSameQuantity } from '../cluster/quantity.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { hashOf } from './hash.ts';
 
 /** Returns false if the kinds or names differ. */
 export function isCovered(wanted: KubeObject, live: KubeObject): boolean {
@@ -12,6 +13,8 @@ export function isCovered(wanted: KubeObject, live: KubeObject): boolean {
 }
 
 export function covers(live: unknown, wanted: unknown): boolean {
+  // An apply leaves such a field to others, such as a webhook.
+  if (wanted === undefined) return true;
   // The API server omits empty values.
   if (live === undefined) return isEmpty(wanted);
   if (Array.isArray(wanted)) {
@@ -27,6 +30,20 @@ export function covers(live: unknown, wanted: unknown): boolean {
   }
   if (live === wanted) return true;
   return typeof live === 'string' && isSameQuantity(live, String(wanted));
+}
+
+/** A hash that records that applying `desired` yields `live`. It ignores the status of `live`. */
+export function admissionOf(objects: {
+  readonly desired: KubeObject;
+  readonly live: KubeObject & { readonly status?: unknown };
+}): string {
+  const { desired, live } = objects;
+  const { metadata, status: _, ...content } = live;
+  // Controllers add their own entries after each write, such as the revision of a Deployment.
+  const entries = (['labels', 'annotations'] as const).map((map) =>
+    Object.keys(desired.metadata[map] ?? {}).map((name) => metadata[map]?.[name]),
+  );
+  return hashOf([desired, content, metadata.uid, entries, metadata.ownerReferences]);
 }
 
 function isEmpty(value: unknown): boolean {

@@ -1,20 +1,15 @@
 // Decides which of a cluster's objects have to be written. Pure.
-//
-// A mutating webhook may store something other than what the operator applied. Such an object is
-// up to date while it equals the API server's response to the last apply. A restarted operator has
-// no responses, so it applies the object once more, which changes nothing.
 
 import type { Component } from '../cluster/custom-resource.ts';
 import { isOwnPod } from '../cluster/ownership.ts';
-import type { KubeObject, Pod, StatefulSet } from '../kube/objects.ts';
+import type { KubeObject, Pod } from '../kube/objects.ts';
 import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
 import { fenceChangeOf, startFenceOf } from '../model/start-fence.ts';
 import { enablingBlocker, nextMode } from '../model/tls-mode.ts';
 import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
 import { changesClaimTemplate } from '../objects/claim-template.ts';
 import { type DesiredObjects, desiredObjects } from '../objects/desired.ts';
-import { hashOf } from '../objects/hash.ts';
-import { isCovered } from '../objects/is-covered.ts';
+import { admissionOf, isCovered } from '../objects/is-covered.ts';
 import { specHashOf } from '../objects/owned-object.ts';
 import { CONFIG_HASH_ANNOTATION } from '../objects/pod-template.ts';
 import { isProphetRolledOut } from '../policies/rollout.ts';
@@ -92,17 +87,6 @@ export function liveOf({ owned }: World, desired: KubeObject): KubeObject | unde
   return owned.find(
     ({ kind, metadata }) => kind === desired.kind && metadata.name === desired.metadata.name,
   );
-}
-
-/** A hash that records that applying `desired` yields `live`. It ignores the status of `live`. */
-export function admissionOf(objects: {
-  readonly desired: KubeObject;
-  readonly live: KubeObject & Pick<StatefulSet, 'status'>;
-}): string {
-  const { metadata, status: _, ...content } = objects.live;
-  const { uid, labels, annotations, ownerReferences } = metadata;
-  // The desired metadata contains the hash of the desired content.
-  return hashOf([objects.desired.metadata, content, uid, labels, annotations, ownerReferences]);
 }
 
 function isUpToDate(world: World, desired: KubeObject): boolean {

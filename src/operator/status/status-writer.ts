@@ -1,11 +1,10 @@
 // Writes the status of a cluster. A new reason of Ready or TLSReady is also recorded as an event.
 
 import type { ClusterStatus, MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { applyStatus } from '../execute/object-writer.ts';
+import { applyStatus, hasStatus } from '../execute/object-writer.ts';
 import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import { keyOf } from '../kube/object-key.ts';
 import { conditionOf } from '../model/world.ts';
-import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 
 interface Dependencies {
@@ -42,7 +41,7 @@ export async function writeStatus(
   status: ClusterStatus,
   { kube, events }: Dependencies,
 ): Promise<void> {
-  if (hashOf(status) === hashOf(cluster.status)) return;
+  if (hasStatus(cluster, status)) return;
   // A new cluster of the same name would never bootstrap with this status. The write's precondition
   // needs the live resourceVersion, because the cached one often predates the last status write.
   const live = await kube.get(KINDS.cluster, keyOf(cluster));

@@ -2,12 +2,8 @@
 // chain: which PVCs survive, which objects it leaves alone, and whether it comes to rest.
 
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
 import { after, before, suite, type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
@@ -16,6 +12,7 @@ import { MEMBERS_ANNOTATION } from '../../../src/operator/cluster/names.ts';
 import { KINDS } from '../../../src/operator/kube/kube-client.ts';
 import type { StatefulSet } from '../../../src/operator/kube/objects.ts';
 import { findProgram } from '../../harness/programs.ts';
+import { startWebhook } from './mutating-webhook.ts';
 import { type ControlPlane, post, Scenario, startControlPlane } from './operator-harness.ts';
 import {
   correctStorage,
@@ -325,7 +322,7 @@ function testConflicts(): void {
 
 function testMutation(): void {
   scenario('a mutating webhook causes no repeated writes and blocks no rollout', async (s, t) => {
-    const webhook = await startWebhook(s, t);
+    const webhook = await raiseRequests(s, t);
     await s.runCluster();
     assert.match(JSON.stringify(await templatesOf(s)), /"cpu":"250m"/);
     const assertAtRest = async (): Promise<void> => {
@@ -360,43 +357,15 @@ function testMutation(): void {
 }
 
 /** Raises the CPU request of every StatefulSet in the namespace, as GKE Autopilot does. */
-async function startWebhook(s: Scenario, t: TestContext): Promise<{ readonly calls: number }> {
-  const webhook = { calls: 0 };
+async function raiseRequests(s: Scenario, t: TestContext): ReturnType<typeof startWebhook> {
   const path = '/spec/template/spec/containers/0/resources/requests/cpu';
-  const patch = btoa(JSON.stringify([{ op: 'add', path, value: '250m' }]));
-  const certificate = await plane().server.loopbackCertificate();
-  const server = createServer(certificate, async (request, response) => {
-    const { request: review, ...head } = Object(await json(request));
-    webhook.calls += 1;
-    const verdict = { uid: review.uid, allowed: true, patchType: 'JSONPatch', patch };
-    response.setHeader('content-type', 'application/json');
-    response.end(JSON.stringify({ ...head, response: verdict }));
+  const set = (await previousObjects(s, 'none')).find(({ kind }) => kind === SET.kind);
+  return startWebhook(t, {
+    server: plane().server,
+    scenario: s,
+    sample: must(set, 'The previous operator wrote a StatefulSet'),
+    mutate: () => [{ op: 'add', path, value: '250m' }],
   });
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => server.close().closeAllConnections());
-  const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const resources = { apiGroups: ['apps'], apiVersions: ['v1'], resources: ['statefulsets'] };
-  const hook = {
-    name: 'resources.example.com',
-    admissionReviewVersions: ['v1'],
-    sideEffects: 'None',
-    clientConfig: { url, caBundle: btoa(certificate.cert) },
-    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': s.namespace } },
-    rules: [{ ...resources, operations: ['CREATE', 'UPDATE'] }],
-  };
-  const configurations = '/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations';
-  await post(plane().server, configurations, { metadata: { name: 'resources' }, webhooks: [hook] });
-  // The API server loads the configuration asynchronously.
-  const [set] = (await previousObjects(s, 'none')).filter(({ kind }) => kind === SET.kind);
-  await s.untilEqual(async () => {
-    await post(
-      plane().server,
-      `/apis/apps/v1/namespaces/${s.namespace}/statefulsets?dryRun=All`,
-      set,
-    );
-    return webhook.calls > 0;
-  }, true);
-  return webhook;
 }
 
 async function createPreviousCluster(s: Scenario): Promise<void> {
