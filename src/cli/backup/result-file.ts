@@ -32,7 +32,7 @@ export async function withResultFile<Result extends CommandResult>(
     result = await work();
   } catch (error) {
     // The command's own failure is the one to report.
-    await write(path, formatError(CliError.from(error).message)).catch(() => {});
+    await write(path, formatError(CliError.from(error))).catch(() => {});
     throw error;
   }
   const { name, backupId, takenAt, keys, sizeBytes, missingKeyspaces: names } = result.backup;
@@ -49,9 +49,9 @@ export async function withResultFile<Result extends CommandResult>(
   return result;
 }
 
-function formatError(message: string): string {
+function formatError({ message, code }: CliError): string {
   for (let error = message; ; error = `${error.slice(0, error.length * 0.9).toWellFormed()}…`) {
-    const line = `${JSON.stringify({ error })}\n`;
+    const line = `${JSON.stringify({ error, code })}\n`;
     if (Buffer.byteLength(line) <= RESULT_BYTES_MAX) return line;
   }
 }

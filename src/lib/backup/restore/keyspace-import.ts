@@ -61,10 +61,17 @@ export function sourceOf(job: Import): string {
   return formatSource({ ...job, keyspace: job.keyspace.name });
 }
 
-/** Why the keyspace of the same name is in the way, or undefined if this import created it. */
+/**
+ * Why the keyspace of the same name is in the way, or undefined if this import created it. Throws
+ * if it is in the way only until its deletion ends.
+ */
 export function conflictOf(job: Import, existing: KeyspaceStatus): string | undefined {
   const { name, phase, source } = existing;
-  if (phase === 'deleting') return `Keyspace ${name} is still being deleted: try again shortly`;
+  if (phase === 'deleting')
+    throw new MatrixError(
+      'UNAVAILABLE',
+      `Keyspace ${name} is still being deleted: try again shortly`,
+    );
   if (source === sourceOf(job)) return undefined;
   const origin = source === '' ? '' : `, from ${source}`;
   const replace =
