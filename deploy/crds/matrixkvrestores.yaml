@@ -146,7 +146,7 @@ spec:
                 backup:
                   type: string
                   maxLength: 128
-                  description: The name of the backup. Defaults to the one that the cluster has begun to restore, or else the newest. Required if the location holds backups of several clusters. The restore of a keyspace prefers those of its own cluster, except with at set to latest.
+                  description: The name of the backup. Defaults to the one that the cluster has begun to restore, or else the newest, for a keyspace with all changes that were saved after it. Required if the location holds backups of several clusters. The restore of a keyspace prefers those of its own cluster, except with at set to latest.
                   x-kubernetes-validations:
                     - rule: self.matches('^[A-Za-z0-9][-A-Za-z0-9._:]*$')
                       message: 'must be a name from `mkv backup list`'
@@ -189,7 +189,7 @@ spec:
                 at:
                   type: string
                   maxLength: 40
-                  description: Returns the keyspace to this time, such as "2027-01-03T12:30:00Z", or to latest. It needs a continuous backup.
+                  description: Returns the keyspace to this time, such as "2027-01-03T12:30:00Z", or to latest. It needs a continuous backup, and a time in the future fails the restore. Without at, atRevision and backup, everything that was saved is restored.
                   x-kubernetes-validations:
                     - rule: self.matches('^(latest|[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2}))$')
                       message: 'must be a time with its zone, such as "2027-01-03T12:30:00Z", or latest'

@@ -65,7 +65,9 @@ export async function reconcileResource(
   options: BackupControllerOptions,
 ): Promise<BackupPlan | undefined> {
   const { kube, admissions, clock, imageRepository, platformAssignsUserIds } = options;
-  const resource: Resource | undefined = await kube.get(kind, key);
+  // They tell when the moment of a restore was set.
+  const withManagedFields = kind === KINDS.restore;
+  const resource: Resource | undefined = await kube.get(kind, key, { withManagedFields });
   if (resource === undefined || resource.metadata.deletionTimestamp !== undefined) return undefined;
   const planAnyBackup = isContinuous(resource) ? planContinuous : planBackup;
   const plan = kind === KINDS.backup ? planAnyBackup : planRestore;

@@ -20,6 +20,7 @@ const TYPES: ReadonlyMap<string, EventInput['type']> = new Map([
   ['RestoredEarlier', 'Warning'],
   ['InvalidSpec', 'Warning'],
   ['MissedSchedule', 'Warning'],
+  ['MomentInFuture', 'Warning'],
   ['NameConflict', 'Warning'],
   ['NeverSucceeded', 'Warning'],
   ['RestoreFailed', 'Warning'],

@@ -14,6 +14,7 @@ import {
   type BackupPlan,
   type BackupWorld,
   blockerOf,
+  type ObjectPatch,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
 } from './backup-world.ts';
@@ -27,6 +28,7 @@ import {
   type Success,
 } from './resources.ts';
 import { describeApplicable, effectOf } from './restore-effect.ts';
+import { describeFutureMoment, hasFailedPermanently } from './restore-mistakes.ts';
 import { receiptOf } from './restore-receipt.ts';
 import { recordedResultOf, recordResult, successIn } from './restore-record.ts';
 import { isForSpecOf, restoreJob } from './workloads.ts';
@@ -65,10 +67,14 @@ function planCurrent(world: World): Plan {
   if (job !== undefined) {
     const startedAt = status.startedAt ?? job.metadata.creationTimestamp;
     const progress = { ...(startedAt && { startedAt }), ...followJob(job, world) };
-    return { ...planWith(world, progress), patches: adopt([job], resource) };
+    return { ...planWith(world, progress), patches: patchesOf(job, world) };
   }
   const earlier = earlierRestore(world);
   if (earlier !== undefined) return planWith(world, earlier);
+  const future = describeFutureMoment(world);
+  if (future !== undefined) {
+    return planWith(world, { phase: 'Failed', complete: no('MomentInFuture', future) });
+  }
   const blocker = blockerOf(world) ?? (cluster && waitFor(cluster, resource));
   // Keep the phase after an API server error, which may hide a Job that is still running.
   const phase = (world.obstacle === '' ? undefined : status.phase) ?? 'Pending';
@@ -117,12 +123,25 @@ function isSuperseded(job: Job, world: World): boolean {
   return specHashOf(job) !== specHashOf(desired);
 }
 
+/** Without retries the Job fails, and keeps its pods for their logs. */
+function patchesOf(job: Job, world: World): readonly ObjectPatch[] {
+  const [adoption] = adopt([job], world.resource);
+  if (!mustStop(job, world)) return adoption ? [adoption] : [];
+  return [{ ...adoption, object: job, spec: { backoffLimit: 0 } }];
+}
+
+/** After a rejected request, which may have been the patch, the Job keeps trying. */
+function mustStop(job: Job, world: World): boolean {
+  const isActive = outcomeOf(job, world).state === 'active';
+  return isActive && world.obstacle === '' && hasFailedPermanently(job, world);
+}
+
 function followJob(job: Job, world: World): Progress {
   const outcome = outcomeOf(job, world);
   if (outcome.state === 'succeeded') return conclude(job, { world, success: outcome.success });
   const { state, failure } = outcome;
   const failed = failure && { lastFailure: failure };
-  if (state === 'failed') {
+  if (state === 'failed' || mustStop(job, world)) {
     const complete = no('RestoreFailed', failure?.message ?? '');
     return { phase: 'Failed', ...failed, complete };
   }

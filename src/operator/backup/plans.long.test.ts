@@ -603,6 +603,68 @@ test('the id of a keyspace restore follows its name and its moment, but not its 
   assert.notEqual(idIn(rollbackArgs(withSpec({ atRevision: 8 }))), idIn(args));
 });
 
+/** The plan for a restore that was created at minute 0, after an attempt that began at `began`. */
+function planAfter(pod: Pod, { spec = {}, began = 0 }: { spec?: object; began?: number } = {}) {
+  const resource = { ...RESTORE, spec: { ...SPEC, keyspace: 'a', ...spec } };
+  const pods = [exited(3, { error: 'Earlier' }), changed(pod, { creationTimestamp: at(began) })];
+  const workload = objectOf(KINDS.job, 'run', RESTORE);
+  return planRestore({ ...tenantWorld({}, { workload, pods }), resource });
+}
+
+const failedWith = (exitCode: number, code?: string): Pod =>
+  exited(exitCode, { error: 'No', code });
+const UNCOVERED = failedWith(1, 'NOT_FOUND');
+const RECENT = { at: at(-0.1) };
+const ATTEMPTS: readonly (readonly [
+  string,
+  'fails' | 'retries',
+  ...Parameters<typeof planAfter>,
+])[] = [
+  ['a missing backup', 'fails', UNCOVERED],
+  ['a missing backup, with an mkv that reports no code', 'fails', failedWith(1)],
+  ['a wrong key', 'fails', failedWith(2, 'WRONG_KEY')],
+  ['an impossible date', 'fails', exited(2)],
+  ['a corrupt backup', 'fails', failedWith(5, 'BACKUP_CORRUPT')],
+  ['wrong S3 credentials', 'fails', failedWith(8, 'STORAGE_DENIED')],
+  ['a keyspace that exists', 'fails', failedWith(1, 'PRECONDITION_FAILED'), { spec: RECENT }],
+  ['an old time that is not covered', 'fails', UNCOVERED, { spec: { at: at(-5) } }],
+  ['a recent time that is not covered yet', 'retries', UNCOVERED, { spec: RECENT, began: 1.1 }],
+  ['a recent time that stays uncovered', 'fails', UNCOVERED, { spec: RECENT, began: 1.5 }],
+  ['a future time in a Job that exists', 'fails', UNCOVERED, { spec: { at: at(5) } }],
+  ['a revision that is not covered yet', 'retries', UNCOVERED, { spec: { atRevision: 7 } }],
+  ['a revision that stays uncovered', 'fails', UNCOVERED, { spec: { atRevision: 7 }, began: 0.2 }],
+  ['an outage', 'retries', failedWith(3, 'UNAVAILABLE')],
+  ['an interruption', 'retries', failedWith(5, 'CANCELLED')],
+  ['a certificate that the cluster rejects', 'retries', failedWith(8, 'UNAUTHENTICATED')],
+  ['a crash', 'retries', exited(1)],
+  ['an eviction', 'retries', EVICTED],
+];
+
+for (const [situation, verdict, ...attempt] of ATTEMPTS) {
+  test(`a restore ${verdict} after ${situation}`, () => {
+    const { status, patches = [] } = planAfter(...attempt);
+    const expected = verdict === 'fails' ? ['Failed', [{ backoffLimit: 0 }]] : ['Running', []];
+    assert.deepEqual([status.phase, patches.map(({ spec }) => spec)], expected);
+  });
+}
+
+test('a time that was in the future when it was set fails, however late the operator sees it', () => {
+  const planFor = (minutes: number, metadata: Partial<KubeObject['metadata']> = {}) => {
+    const spec = { ...SPEC, keyspace: 'a', at: at(minutes) };
+    const resource = changed({ ...RESTORE, spec }, metadata);
+    const plan = planRestore({ ...tenantWorld({}), resource, now: NOW + 60 * MINUTE });
+    return plan.write?.kind ?? `${plan.status.phase} ${conditionOf(plan, 'Stalled')?.reason}`;
+  };
+  assert.deepEqual([planFor(0.01), planFor(0.1)], ['Job', 'Failed MomentInFuture']);
+  const managedFields = [
+    { time: at(0), fieldsV1: { 'f:spec': { 'f:cluster': {} } } },
+    { time: at(10), fieldsV1: { 'f:spec': { 'f:at': {} } } },
+    { time: at(30), fieldsV1: { 'f:status': {} } },
+  ];
+  const edited = { generation: 2, managedFields };
+  assert.deepEqual([planFor(9, edited), planFor(11, edited)], ['Job', 'Failed MomentInFuture']);
+});
+
 test('the restore of a keyspace starts while another one has no quorum', () => {
   const status = { ...unavailable('ShardQuorumLost').cluster?.status, clusterVersion: 16 };
   const world = { ...tenantWorld({}, { cluster: clusterOf({}, status) }), resource: ROLLBACK };

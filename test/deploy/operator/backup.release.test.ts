@@ -62,6 +62,8 @@ suite('Backups and restores on a control plane', { skip: kube.skip || kubectl.sk
     test('a corrected spec replaces a Job that cannot start', correctTypos);
     test('foreign objects stay untouched', leaveForeignObjects);
     test('a restore waits for its cluster, survives a lost pod and runs once', restoreOnce);
+    test('a restore with a mistake fails without a retry', failAtOnce);
+    test('a time that passes while the operator is down is still a mistake', rejectFuture);
   });
 
   test('a missing permission appears in the status', async (t) => {
@@ -311,6 +313,33 @@ async function restoreOnce(t: TestContext): Promise<void> {
   assert.deepEqual(await s.names(KINDS.job), []);
   assert.deepEqual(await s.uids(KINDS.pod), pods);
   assert.equal((await s.get<MatrixKVRestore>(KINDS.restore, 'once')).status?.phase, 'Completed');
+}
+
+async function failAtOnce(t: TestContext): Promise<void> {
+  const s = await open(t);
+  await s.create(KINDS.restore, 'once', { spec: RESTORE });
+  const message = '{"error":"Object a is corrupt","code":"BACKUP_CORRUPT"}';
+  await endPod(s, 'once-restore', { exitCode: 5, message });
+  assert.equal(await untilRestore(s, 'RestoreFailed'), 'Object a is corrupt');
+  await run(s, 'wait', 'job/once-restore', '--for=condition=Failed');
+}
+
+async function rejectFuture(t: TestContext): Promise<void> {
+  const s = await Scenario.open(t, plane(), 'future');
+  const spec = { ...RESTORE, keyspace: 'a', at: 'latest' };
+  await s.create(KINDS.restore, 'edited', { spec });
+  const at = new Date(Date.now() + 6_000).toISOString();
+  await Promise.all([
+    s.create(KINDS.restore, 'created', { spec: { ...spec, at } }),
+    s.patch(KINDS.restore, 'edited', { spec: { at } }),
+  ]);
+  await s.untilEqual(async () => Date.now() > Date.parse(at), true);
+  await s.startOperator({ withBackups: true });
+  const complete = { kind: KINDS.restore, type: 'Complete' };
+  for (const name of ['created', 'edited'])
+    await untilReason(s, { ...complete, name, reason: 'MomentInFuture' });
+  await s.patch(KINDS.restore, 'created', { spec: { at: new Date().toISOString() } });
+  await untilReason(s, { ...complete, name: 'created', reason: 'ClusterNotFound' });
 }
 
 async function open(t: TestContext): Promise<Scenario> {

@@ -1,0 +1,80 @@
+// Recognizes a restore that must not be tried again, because only its user can correct it.
+//
+// The Job has no podFailurePolicy for this. An exit code does not tell a corrupt backup from a full
+// disk, or an old moment from one that is about to be saved. And a Job with a policy never replaces
+// a pod on an unreachable Node.
+
+import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
+import { isControlledBy } from '../cluster/ownership.ts';
+import { part, text } from '../cluster/spec-fields.ts';
+import type { Job, Pod } from '../kube/objects.ts';
+import type { BackupWorld } from './backup-world.ts';
+import { exitOf, timeOf } from './job-outcome.ts';
+import type { MatrixKVRestore } from './resources.ts';
+
+type World = BackupWorld<MatrixKVRestore>;
+
+/** mkv's exit codes for something missing or a failed precondition, and for bad input. */
+const EXIT_CODES = { notFound: 1, usage: 2 };
+/** Error codes that share their exit codes with transient failures. */
+const PERMANENT_CODES: ReadonlySet<unknown> = new Set([
+  'BACKUP_CORRUPT',
+  'STORAGE_DENIED',
+  'UNSUPPORTED',
+]);
+/** Kubernetes truncates its times to seconds, and the user's clock may be slightly ahead. */
+const CLOCK_SLACK_MS = 2_000;
+/** How long a continuous backup may take to cover a moment. It saves an idle keyspace rarely. */
+const SAVE_MS = { at: 90_000, atRevision: 10_000 };
+
+/** Why `spec.at` is a mistake, if it was in the future when it was set. It may have passed since. */
+export function describeFutureMoment(world: World): string | undefined {
+  const at = momentOf(world.resource);
+  const requestedAt = whenSet('at', world);
+  if (at === undefined || at <= requestedAt + CLOCK_SLACK_MS) return undefined;
+  return `nothing was changed, because spec.at (${formatTime(at)}) was in the future when it was set (${formatTime(requestedAt)}): check its time zone, or omit it to restore everything that was saved`;
+}
+
+/** Whether the Job's last attempt has failed in a way that the next one would repeat. */
+export function hasFailedPermanently(job: Job, world: World): boolean {
+  const pod = world.pods
+    .filter((one) => isControlledBy(one, job))
+    .sort((a, b) => createdAt(a) - createdAt(b))
+    .at(-1);
+  const exit = pod && exitOf(pod);
+  if (exit === undefined || pod === undefined) return false;
+  const { code: errorCode = 'NOT_FOUND', error } = exit.result;
+  if (exit.code === EXIT_CODES.usage || PERMANENT_CODES.has(errorCode)) return true;
+  // Node.js also exits with 1 when it crashes.
+  if (exit.code !== EXIT_CODES.notFound || error === undefined) return false;
+  return errorCode !== 'NOT_FOUND' || createdAt(pod) >= savedBy(world);
+}
+
+/** Until this time, a continuous backup that works may not have saved the moment yet. */
+function savedBy(world: World): number {
+  const { resource } = world;
+  if (resource.spec?.['atRevision'] !== undefined)
+    return whenSet('atRevision', world) + SAVE_MS.atRevision;
+  const at = momentOf(resource);
+  return at === undefined || describeFutureMoment(world) !== undefined ? 0 : at + SAVE_MS.at;
+}
+
+/** Takes the time from the API server, because the operator may have been down. */
+function whenSet(field: keyof typeof SAVE_MS, { resource, now }: World): number {
+  const { generation = 1, creationTimestamp, managedFields = [] } = resource.metadata;
+  // Each owner of the field has written the resource when the field was set, or later.
+  const owners = managedFields.filter(
+    ({ fieldsV1 = {} }) => `f:${field}` in part(fieldsV1, 'f:spec'),
+  );
+  const times = generation <= 1 ? [creationTimestamp] : owners.map(({ time }) => time);
+  const known = times.flatMap((time) => parseTime(time ?? '') ?? []);
+  return known.length > 0 ? Math.min(...known) : now;
+}
+
+function momentOf({ spec = {} }: MatrixKVRestore): number | undefined {
+  return parseTime(text(spec, 'at') ?? '');
+}
+
+function createdAt({ metadata }: Pod): number {
+  return timeOf(metadata.creationTimestamp);
+}
