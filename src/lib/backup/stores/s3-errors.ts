@@ -38,6 +38,14 @@ export function isExpiredToken(error: unknown): boolean {
   return ['ExpiredToken', 'TokenRefreshRequired'].includes(toFailure(error).name);
 }
 
+/** Whether the server would refuse the request again. No one code means a missing feature. */
+export function isRefusal(error: unknown): boolean {
+  const failure = toFailure(error);
+  const status = statusOf(failure) ?? 0;
+  if (isExpiredToken(failure) || /^RequestTime/.test(failure.name)) return false;
+  return status === 501 || (status >= 400 && status < 500 && status !== 429);
+}
+
 export function s3Error(
   code: ErrorCode,
   { settings, reason, cause }: { settings: S3Settings; reason: string; cause?: unknown },

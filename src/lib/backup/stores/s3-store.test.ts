@@ -2,6 +2,7 @@
 // against SeaweedFS.
 
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -16,7 +17,7 @@ import { type S3Limits, S3Store } from './s3-store.ts';
 
 isolateAwsSdk();
 
-type Reply = (response: ServerResponse, request: IncomingMessage) => void;
+type Reply = (response: ServerResponse, request: IncomingMessage, body: Buffer) => void;
 
 const NO_RETRIES = { retryMs: 0, openRetryMs: 0 };
 
@@ -30,6 +31,34 @@ function reject(status: number, code: string, extra = ''): Reply {
 
 function listing(content = '<IsTruncated>false</IsTruncated>'): Reply {
   return send(200, `<ListBucketResult><Name>bucket</Name>${content}</ListBucketResult>`);
+}
+
+/** A page of the folder `x`. */
+function pageOf(names: readonly string[], token?: string): Reply {
+  const contents = names.map((name) => `<Contents><Key>a/x/${name}</Key></Contents>`).join('');
+  const end =
+    token === undefined
+      ? '<IsTruncated>false</IsTruncated>'
+      : `<NextContinuationToken>${token}</NextContinuationToken>`;
+  return listing(contents + end);
+}
+
+function namesIn(store: S3Store, startAfter?: string): Promise<string[]> {
+  return Readable.from(store.list('x/', undefined, startAfter))
+    .map(({ name }) => name.slice(2))
+    .toArray();
+}
+
+/** Notes the method, and the key or the position in a listing, of each request. */
+function noting(log: string[], replies: readonly Reply[]): Reply[] {
+  return replies.map((reply) => (response, request, body) => {
+    const { pathname, searchParams } = new URL(request.url ?? '', 'http://server');
+    const details = ['start-after', 'continuation-token'].map((name) => searchParams.get(name));
+    log.push(
+      [request.method, pathname.slice('/bucket/'.length), ...details].filter(Boolean).join(' '),
+    );
+    reply(response, request, body);
+  });
 }
 
 function halfOfBody(then: (response: ServerResponse) => void): Reply {
@@ -46,7 +75,9 @@ async function open(
 ): Promise<S3Store> {
   const server = createServer((request, response) => {
     const reply = replies.length > 1 ? replies.shift() : replies[0];
-    request.resume().on('end', () => reply?.(response, request));
+    const parts: Buffer[] = [];
+    request.on('data', (part: Buffer) => parts.push(part));
+    request.on('end', () => reply?.(response, request, Buffer.concat(parts)));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   t.after(() => server.close().closeAllConnections());
@@ -120,6 +151,102 @@ test('delete() sends no further attempt once its check fails', async (t) => {
     if (replies.length === 1) throw expired;
   };
   await assert.rejects(store.delete('x', undefined, beforeAttempt), expired);
+});
+
+test('deleteMany() sends one request, with Content-MD5 as its only checksum', async (t) => {
+  const requests: unknown[] = [];
+  const record: Reply = (response, { headers }, body) => {
+    requests.push({
+      keys: body.toString().match(/(?<=<Key>)[^<]+/g),
+      isIntact: headers['content-md5'] === createHash('md5').update(body).digest('base64'),
+      others: Object.keys(headers).filter((name) => /checksum|trailer|encoding/.test(name)),
+    });
+    response.end('<DeleteResult/>');
+  };
+  await (await open(t, [listing(), record])).deleteMany(['x', 'ö']);
+  assert.deepEqual(requests, [{ keys: ['a/x', 'a/ö'], isIntact: true, others: [] }]);
+});
+
+test('deleteMany() retries a busy server, until its check fails', async (t) => {
+  const log: string[] = [];
+  const store = await open(t, [listing(), ...noting(log, [reject(503, 'SlowDown')])]);
+  const expired = new MatrixError('UNAVAILABLE', 'The lock has expired');
+  const beforeAttempt = (): void => {
+    if (log.length === 2) throw expired;
+  };
+  await assert.rejects(store.deleteMany(['x', 'y'], undefined, beforeAttempt), expired);
+  assert.deepEqual(log, ['POST', 'POST']);
+});
+
+test('deleteMany() repeats the keys that failed within a successful response', async (t) => {
+  const failed = (key: string, code: string): Reply =>
+    send(200, `<DeleteResult><Error><Key>${key}</Key><Code>${code}</Code></Error></DeleteResult>`);
+  for (const [key, repeated] of [
+    ['a/y', ['DELETE a/y']],
+    ['a%2Fy', ['DELETE a/x', 'DELETE a/y']],
+  ] as const) {
+    const log: string[] = [];
+    const store = await open(t, [
+      listing(),
+      failed(key, 'InternalError'),
+      ...noting(log, [send(204, '')]),
+    ]);
+    await store.deleteMany(['x', 'y']);
+    assert.deepEqual(log.sort(), repeated);
+  }
+  const store = await open(t, [
+    listing(),
+    failed('a/y', 'AccessDenied'),
+    reject(403, 'AccessDenied'),
+  ]);
+  await assert.rejects(store.deleteMany(['x', 'y']), {
+    code: 'PERMISSION_DENIED',
+    text: /allow s3:DeleteObject/,
+  });
+});
+
+test('deleteMany() deletes one by one in storage that lacks DeleteObjects', async (t) => {
+  for (const refusal of [
+    reject(400, 'NotImplemented'),
+    reject(400, 'InvalidArgument'),
+    reject(501, 'NotImplemented'),
+    send(405, 'The proxy allows no POST'),
+  ]) {
+    const log: string[] = [];
+    const store = await open(t, [listing(), ...noting(log, [refusal, send(204, '')])]);
+    await store.deleteMany(['x', 'y']);
+    assert.deepEqual(log.sort(), ['DELETE a/x', 'DELETE a/y', 'POST']);
+  }
+});
+
+test('list() sends StartAfter only for the first page, and reads no page ahead', async (t) => {
+  const log: string[] = [];
+  const pages = [pageOf(['2'], 't'), pageOf(['3'], 'u'), pageOf(['4'])];
+  const store = await open(t, [listing(), ...noting(log, pages)]);
+  for await (const { name } of store.list('x/', undefined, 'x/1')) if (name === 'x/3') break;
+  assert.deepEqual(log, ['GET a/x/1', 'GET t']);
+});
+
+test('list() sorts and skips by itself in storage that does not', async (t) => {
+  for (const first of [
+    reject(501, 'NotImplemented'),
+    pageOf(['1', '2'], 't'),
+    pageOf(['5', '4']),
+  ]) {
+    const log: string[] = [];
+    const all = [pageOf(['4', '1'], 't'), pageOf(['5', '2', '3'])];
+    const store = await open(t, [listing(), ...noting(log, [first, ...all, ...all])]);
+    assert.deepEqual(await namesIn(store, 'x/2'), ['3', '4', '5']);
+    assert.deepEqual(await namesIn(store, 'x/4'), ['5']);
+    assert.deepEqual(log, ['GET a/x/2', 'GET', 'GET t', 'GET', 'GET t']);
+  }
+});
+
+test('list() fails once if only a later page is out of order', async (t) => {
+  const pages = [pageOf(['2'], 't'), pageOf(['1'])];
+  const store = await open(t, [listing(), ...pages, ...pages]);
+  await assert.rejects(namesIn(store), { code: 'UNAVAILABLE', text: /not in ascending order/ });
+  assert.deepEqual(await namesIn(store), ['1', '2']);
 });
 
 test('put() sends a plain body with Content-MD5, which Object Lock requires', async (t) => {

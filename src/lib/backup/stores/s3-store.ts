@@ -23,11 +23,15 @@ import type { MatrixError } from '../../kernel/errors.ts';
 import type { Random } from '../../kernel/random.ts';
 import { nextBackoffMs } from '../../retry/backoff.ts';
 import type { ObjectStore, StoredObject } from '../api/object-store.ts';
+import { Slots } from '../tasks/slots.ts';
+import { forEachConcurrently } from '../tasks/task-group.ts';
 import {
   CHECK_ENDPOINT,
   isExpiredToken,
+  isRefusal,
   printable,
   type S3Action,
+  S3Error,
   s3Error,
   translateCredentialsError,
   translateS3Error,
@@ -63,6 +67,8 @@ const DEFAULT_LIMITS: S3Limits = {
 const BACKOFF = { firstMs: 100, maxMs: 2_000 };
 /** How often one request is repeated with new credentials. */
 const RENEWALS_MAX = 2;
+/** Leaves most of the SDK's 50 connections to other requests, such as the refresh of a lock. */
+const SINGLE_DELETES_MAX = 16;
 
 interface Call {
   readonly action: S3Action;
@@ -71,11 +77,21 @@ interface Call {
   readonly beforeAttempt?: (() => void) | undefined;
 }
 
+interface SendOptions {
+  readonly abortSignal?: AbortSignal;
+}
+
+/** The server does not sort a listing, or cannot start it after a name. */
+class Unordered extends S3Error {}
+
 export class S3Store implements ObjectStore {
   readonly location: string;
   readonly #options: S3StoreOptions;
   readonly #limits: S3Limits;
   readonly #client: S3Client;
+  readonly #singleDeletes = new Slots(SINGLE_DELETES_MAX);
+  /** Once false, as for a directory bucket, each listing is read whole and sorted here. */
+  #isOrdered = true;
 
   private constructor(options: S3StoreOptions) {
     this.location = formatS3Location(options.settings);
@@ -102,8 +118,7 @@ export class S3Store implements ObjectStore {
 
   async put(name: string, bytes: Uint8Array, signal?: AbortSignal): Promise<void> {
     // A bucket with an Object Lock retention rejects an upload without a checksum.
-    const checksum = createHash('md5').update(bytes).digest('base64');
-    const object = { ...this.#address(name), Body: bytes, ContentMD5: checksum };
+    const object = { ...this.#address(name), Body: bytes, ContentMD5: md5Of(bytes) };
     await this.#retry({ action: 'PutObject', signal }, (options) =>
       this.#client.send(new PutObjectCommand(object), options),
     );
@@ -123,27 +138,30 @@ export class S3Store implements ObjectStore {
     });
   }
 
-  async *list(
-    prefix: string,
-    signal?: AbortSignal,
-    startAfter?: string,
-  ): AsyncIterable<StoredObject> {
-    const root = this.#options.settings.prefix;
-    const request = { Prefix: root + prefix, StartAfter: startAfter && root + startAfter };
-    for await (const page of this.#pages(request, signal)) {
-      for (const { Key, Size, LastModified, StorageClass } of page.Contents ?? []) {
-        // Web consoles create an empty object that ends in a slash for each folder.
-        if (Key === undefined || Key.endsWith('/')) continue;
-        // Rejects archived objects: a backup would reuse them unread, and could not be restored.
-        if (StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE') {
-          const reason = `${printable(Key)} is archived in ${StorageClass}. ${UNDO_ARCHIVING}`;
-          throw s3Error('UNSUPPORTED', { settings: this.#options.settings, reason });
+  async *list(prefix: string, signal?: AbortSignal, startAfter = ''): AsyncIterable<StoredObject> {
+    if (this.#isOrdered) {
+      let last: string | undefined;
+      try {
+        for await (const objects of this.#objects({ prefix, startAfter }, signal)) {
+          if (!isAscending(objects, { startAfter, last })) {
+            const reason = `the listing of ${prefix} is not in ascending order. Try again`;
+            throw new Unordered('UNAVAILABLE', `Cannot use ${this.location}: ${reason}`);
+          }
+          last = objects.at(-1)?.name ?? last;
+          yield* objects;
         }
-        // An object of unknown age counts as new, which protects it from pruning.
-        const modifiedAt = LastModified?.getTime() ?? this.#options.clock.wallNow();
-        yield { name: Key.slice(root.length), sizeBytes: Size ?? 0, modifiedAt };
+        return;
+      } catch (error) {
+        if (!(error instanceof Unordered)) throw error;
+        this.#isOrdered = false;
+        if (last !== undefined) throw error;
       }
     }
+    const all: StoredObject[] = [];
+    for await (const objects of this.#objects({ prefix, startAfter: '' }, signal)) {
+      all.push(...objects.filter(({ name }) => name > startAfter));
+    }
+    yield* all.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
   async folders(prefix: string, signal?: AbortSignal): Promise<string[]> {
@@ -175,17 +193,15 @@ export class S3Store implements ObjectStore {
     signal?: AbortSignal,
     beforeAttempt?: () => void,
   ): Promise<void> {
-    if (names.length === 0) return;
-    const { bucket, prefix } = this.#options.settings;
-    const Objects = names.map((name) => ({ Key: prefix + name }));
-    await this.#retry({ action: 'DeleteObject', signal, beforeAttempt }, async (options) => {
-      const command = new DeleteObjectsCommand({
-        Bucket: bucket,
-        Delete: { Objects, Quiet: true },
-      });
-      const [failure] = (await this.#client.send(command, options)).Errors ?? [];
-      if (failure) throw Object.assign(new Error(failure.Message), { name: failure.Code });
-    });
+    const call = { action: 'DeleteObject', signal, beforeAttempt } as const;
+    const items =
+      names.length > 1
+        ? await this.#retry(call, (options) => this.#deleteBatch(names, options))
+        : names;
+    // A single delete retries a transient failure, and explains a permanent one.
+    await forEachConcurrently({ items, tasksMax: SINGLE_DELETES_MAX, signal }, (name, signal) =>
+      this.#singleDeletes.run(() => this.delete(name, signal, beforeAttempt)),
+    );
   }
 
   close(): void {
@@ -197,6 +213,52 @@ export class S3Store implements ObjectStore {
     return { Bucket: bucket, Key: prefix + name };
   }
 
+  /** Returns the names that may be left. Google Cloud Storage, for one, lacks DeleteObjects. */
+  async #deleteBatch(names: readonly string[], options: SendOptions): Promise<readonly string[]> {
+    const { bucket, prefix } = this.#options.settings;
+    const Objects = names.map((name) => ({ Key: prefix + name }));
+    const command = new DeleteObjectsCommand({ Bucket: bucket, Delete: { Objects, Quiet: true } });
+    useContentMd5(command);
+    try {
+      const { Errors = [] } = await this.#client.send(command, options);
+      const failed = new Set(Errors.map(({ Key }) => Key));
+      const left = names.filter((name) => failed.has(prefix + name));
+      return left.length === failed.size ? left : names;
+    } catch (error) {
+      if (isRefusal(error)) return names;
+      throw error;
+    }
+  }
+
+  /** The objects of each page, in the server's order. */
+  async *#objects(
+    { prefix, startAfter }: { readonly prefix: string; readonly startAfter: string },
+    signal: AbortSignal | undefined,
+  ): AsyncIterable<StoredObject[]> {
+    const { settings, clock } = this.#options;
+    const root = settings.prefix;
+    const request = {
+      Prefix: root + prefix,
+      StartAfter: startAfter ? root + startAfter : undefined,
+    };
+    for await (const page of this.#pages(request, signal)) {
+      const objects: StoredObject[] = [];
+      for (const { Key, Size, LastModified, StorageClass } of page.Contents ?? []) {
+        // Web consoles create an empty object that ends in a slash for each folder.
+        if (Key === undefined || Key.endsWith('/')) continue;
+        // Rejects archived objects: a backup would reuse them unread, and could not be restored.
+        if (StorageClass === 'GLACIER' || StorageClass === 'DEEP_ARCHIVE') {
+          const reason = `${printable(Key)} is archived in ${StorageClass}. ${UNDO_ARCHIVING}`;
+          throw s3Error('UNSUPPORTED', { settings, reason });
+        }
+        // An object of unknown age counts as new, which protects it from pruning.
+        const modifiedAt = LastModified?.getTime() ?? clock.wallNow();
+        objects.push({ name: Key.slice(root.length), sizeBytes: Size ?? 0, modifiedAt });
+      }
+      yield objects;
+    }
+  }
+
   async *#pages(
     request: Omit<ListObjectsV2CommandInput, 'Bucket'>,
     signal: AbortSignal | undefined,
@@ -204,10 +266,10 @@ export class S3Store implements ObjectStore {
     const MaxKeys = this.#limits.pageObjectsMax;
     let token: string | undefined;
     do {
-      const page = await this.#listPage(
-        { ...request, MaxKeys, ContinuationToken: token },
-        { signal },
-      );
+      // Not every server accepts StartAfter beside a token.
+      const position =
+        token === undefined ? {} : { ContinuationToken: token, StartAfter: undefined };
+      const page = await this.#listPage({ ...request, MaxKeys, ...position }, { signal });
       yield page;
       const next = page.IsTruncated === false ? undefined : page.NextContinuationToken;
       if (next !== undefined && next === token) {
@@ -225,7 +287,10 @@ export class S3Store implements ObjectStore {
     const { settings } = this.#options;
     return await this.#retry({ ...call, action: 'ListBucket' }, async (options) => {
       const command = new ListObjectsV2Command({ ...request, Bucket: settings.bucket });
-      const page = await this.#client.send(command, options);
+      const page = await this.#client.send(command, options).catch((error: unknown) => {
+        if (request.StartAfter === undefined || !isRefusal(error)) throw error;
+        throw new Unordered('UNSUPPORTED', `${this.location} lacks StartAfter`, { cause: error });
+      });
       // The SDK reads any web page as an empty listing. An incomplete listing would let pruning
       // delete the chunks of a backup that it did not see.
       if (page.IsTruncated === false || page.NextContinuationToken) return page;
@@ -258,7 +323,7 @@ export class S3Store implements ObjectStore {
 
   async #retry<Result>(
     { action, signal, retryMs = this.#limits.retryMs, beforeAttempt }: Call,
-    attempt: (options: { abortSignal?: AbortSignal }) => Promise<Result>,
+    attempt: (options: SendOptions) => Promise<Result>,
   ): Promise<Result> {
     const { settings, clock, random, onRetry } = this.#options;
     let deadline: number | undefined;
@@ -308,6 +373,37 @@ export class S3Store implements ObjectStore {
       throw translateCredentialsError(error, this.#options.settings);
     }
   }
+}
+
+/** Compares only within a folder, because servers differ in where they put a subfolder. */
+function isAscending(
+  objects: readonly StoredObject[],
+  { startAfter, last = '' }: { readonly startAfter: string; readonly last: string | undefined },
+): boolean {
+  const folderOf = (name: string): string => name.slice(0, name.lastIndexOf('/'));
+  return objects.every(({ name }, at) => {
+    const previous = objects[at - 1]?.name ?? last;
+    return name > startAfter && (name >= previous || folderOf(name) !== folderOf(previous));
+  });
+}
+
+/** The SDK sends a CRC32 instead, which older servers reject (aws-sdk-js-v3#6920). */
+function useContentMd5(command: DeleteObjectsCommand): void {
+  command.middlewareStack.add(
+    (next) => (args) => {
+      // The SDK has serialized the request before this step.
+      const { headers, body } = args.request as { headers: Record<string, string>; body: string };
+      for (const name of Object.keys(headers))
+        if (name.includes('-checksum-')) delete headers[name];
+      headers['content-md5'] = md5Of(body);
+      return next(args);
+    },
+    { step: 'build', priority: 'low' },
+  );
+}
+
+function md5Of(body: Uint8Array | string): string {
+  return createHash('md5').update(body).digest('base64');
 }
 
 function createClient(settings: S3Settings, { idleTimeoutMs }: S3Limits): S3Client {
