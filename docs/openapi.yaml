@@ -1565,6 +1565,13 @@ paths:
                     If the keyspace is open, it goes on serving, and the loads of `from` fill a replacement. `open` switches to it and applies the
                     given settings. An unfinished replacement is resumed if it has this source, and is otherwise discarded. Responds with 503 while
                     an earlier content is being deleted. It needs cluster version 16.
+                restores:
+                  type: array
+                  description: With `from`, the ids of earlier restores to remember. They are ignored below cluster version 18.
+                  items: { type: string, pattern: '^[!-~]{1,64}$' }
+                clientAuthorities:
+                  type: string
+                  description: With `from`, the client authorities in PEM. A replacement ignores them. It needs cluster version 18.
       responses:
         '201':
           description: The new keyspace.
@@ -1696,6 +1703,30 @@ paths:
           description: A `KeyspaceAuth` of `proto/matrixkv/v1/keyspace.proto`. It is empty without users and roles.
           content:
             application/octet-stream: {}
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/authorities:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: readKeyspaceAuthorities
+      x-permission: authenticated
+      summary: Reads the keyspace's client authorities
+      description: Needs `admin`, or the permission for this keyspace.
+      responses:
+        '200':
+          description: The certificates.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [clientAuthorities]
+                properties:
+                  clientAuthorities: { type: string, description: In PEM. Empty if there are none. }
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
@@ -3047,6 +3078,10 @@ components:
             users: { type: integer }
             roles: { type: integer }
             clientAuthorities: { type: array, items: { type: string }, description: Their SHA-256 fingerprints. }
+        restores:
+          type: array
+          description: The ids of the newest 256 finished restores, oldest first. Absent if there are none.
+          items: { type: string }
         replacement:
           type: object
           description: What an unfinished replacement has loaded so far.

@@ -4,10 +4,10 @@ import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { BackupError } from '../../lib/backup/backup-error.ts';
 import type { WantedMoment } from '../../lib/backup/continuous/find-moment.ts';
 import type { Import } from '../../lib/backup/restore/keyspace-import.ts';
-import { finishedChoice, restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
+import { isFinished, restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
+import { choiceIn } from '../../lib/backup/restore/restore-source.ts';
 import { formatTime } from '../../lib/kernel/clock.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
 import { warnAfterImport } from '../keyspace/full-warning.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 import { keyspacesOf } from '../keyspace/keyspace-options.ts';
@@ -16,9 +16,6 @@ import type { CommandResult } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
 import { afterChanges, toCliError, withStorage } from './storage-session.ts';
 import { backupToJson, describeKeyspace } from './summaries.ts';
-
-/** The error codes if the backup is gone, or if another run has finished the restore. */
-const OVERTAKEN_CODES = ['NOT_FOUND', 'PRECONDITION_FAILED'];
 
 interface KeyspaceOptions extends StorageOptions {
   readonly keyspace: string;
@@ -32,7 +29,7 @@ interface KeyspaceOptions extends StorageOptions {
   readonly dryRun?: boolean;
 }
 
-/** A restore that has finished under this id succeeds, even if its backup was pruned since. */
+/** A restore that has finished under this id succeeds, whatever has become of its backup. */
 export async function restoreOneKeyspace(
   options: KeyspaceOptions,
   context: CommandContext,
@@ -40,17 +37,18 @@ export async function restoreOneKeyspace(
   try {
     return await restore(options, context);
   } catch (error) {
-    if (options.restoreId === undefined || !OVERTAKEN_CODES.includes(CliError.from(error).code))
-      throw error;
+    const { restoreId } = options;
+    if (restoreId === undefined || options.skipIfRestored !== true) throw error;
     const { service, limit } = await keyspacesOf(options, context);
     const restoredAs = options.as ?? options.keyspace;
     const status = await service.status(restoredAs, limit()).catch(() => undefined);
-    const name = finishedChoice(options, status)?.name;
-    if (name === undefined) throw error;
+    if (!isFinished(options, status)) throw error;
+    const name = choiceIn(status?.source ?? '', restoreId)?.name;
+    const origin = name === undefined ? `with the id ${restoreId}` : `from backup ${name}`;
     const outcome = 'already-restored';
     if (options.output === 'json') printJson(context.terminal, { name, outcome, restoredAs });
-    else context.terminal.out(`Already restored keyspace ${restoredAs} from backup ${name}\n`);
-    return { backup: { name }, outcome };
+    else context.terminal.out(`Already restored keyspace ${restoredAs} ${origin}\n`);
+    return { backup: name === undefined ? {} : { name }, outcome };
   }
 }
 

@@ -12,8 +12,8 @@ const RESULT_BYTES_MAX = 2_000;
 const MISSING_NAMES_MAX = 10;
 
 export interface CommandResult {
-  /** For a backup that was pruned after its restore, only the name is known. */
-  readonly backup: Pick<BackupSummary, 'name'> & Partial<BackupSummary>;
+  /** Of a restore that had finished earlier, at most the backup's name may be known. */
+  readonly backup: Partial<BackupSummary>;
   readonly uploadedBytes?: number;
   readonly pauseMs?: number;
   readonly outcome?: RestoreResult['outcome'];

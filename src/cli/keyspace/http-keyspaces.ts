@@ -18,7 +18,7 @@ import type { WaitLimit } from '../../lib/kernel/budget.ts';
 import { EMPTY } from '../../lib/kernel/bytes.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { objectsIn } from '../../lib/kernel/json-reader.ts';
+import { objectsIn, stringIn } from '../../lib/kernel/json-reader.ts';
 import { decode, decodeJson, percentEncoded } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
 import { type ApiRequest, explainMissingRoute } from '../http/http-attempt.ts';
@@ -28,6 +28,8 @@ const PATH = '/v1/keyspaces';
 const IDEMPOTENT_POST = { method: 'POST', isIdempotent: true } as const;
 const OLDER_RELEASE =
   'The cluster is too old for keyspaces: a node runs an older release; upgrade all nodes first';
+const NO_INHERITANCE =
+  'Restoring client authorities needs cluster version 18: upgrade all nodes first';
 
 /** Deadlines are times on `clock`. */
 export function httpKeyspaceService(
@@ -60,16 +62,30 @@ export function httpKeyspaceService(
       }
     },
     status: async (name, limit) => statusOf(await get(pathOf(name), limit)),
-    create: async ({ name, from, replace, ...settings }, limit) => {
+    create: async (request, limit) => {
+      const { name, from, replace, restores, clientAuthorities, ...settings } = request;
       const source = from && { source: from.source, revision: from.revision };
       const body = JSON.stringify({
         name,
         ...settingsIn(settings),
         from: source,
         ...(replace && { replace }),
+        restores,
+        clientAuthorities,
       });
       const isIdempotent = from !== undefined;
-      return statusOf(await call({ method: 'POST', path: PATH, body, isIdempotent }, limit));
+      try {
+        return statusOf(await call({ method: 'POST', path: PATH, body, isIdempotent }, limit));
+      } catch (error) {
+        // A node of 0.2.0 must have the same effect as a newer one below cluster version 18.
+        const { text } = MatrixError.from(error);
+        if (!/^Unknown field "(restores|clientAuthorities)"/.test(text)) throw error;
+        if (clientAuthorities !== undefined) throw new MatrixError('UNSUPPORTED', NO_INHERITANCE);
+        return await service.create(
+          { name, ...settings, ...(from && { from }), ...(replace && { replace }) },
+          limit,
+        );
+      }
     },
     configure: async ({ name, readOnly, authEnabled, clientAuthorities, ...settings }, limit) => {
       const modes = { readOnly, authEnabled, clientAuthorities };
@@ -98,6 +114,10 @@ export function httpKeyspaceService(
         if (error instanceof MatrixError && error.text === OLDER_RELEASE) return EMPTY;
         throw error;
       }),
+    authorities: async (name, limit) => {
+      const body = await get(`${pathOf(name)}/authorities`, limit);
+      return decodeJson(body, (json) => stringIn(json, 'clientAuthorities'));
+    },
     load: async ({ name, source, ...content }, limit) => {
       const path = `${pathOf(name)}/load?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path, body: encodeKeyspaceContent(content) }, limit);

@@ -294,6 +294,7 @@ const CALLS: readonly Call[] = [
   aboutA('GET', `${KEYSPACE}/leases`),
   aboutA('GET', `${KEYSPACE}/head`),
   aboutA('GET', `${KEYSPACE}/users`),
+  aboutA('GET', `${KEYSPACE}/authorities`),
   { ...aboutA('GET', `${KEYSPACE}/changes`), url: '/v1/keyspaces/a/changes?revision=1&last=1' },
   {
     ...aboutA('POST', `${KEYSPACE}/load`, '\0'.repeat(8)),

@@ -27,6 +27,7 @@ const node = await startMemoryNode({
     configure: (request) => admin((service, limit) => service.configure(request, limit)),
     delete: (name) => admin((service, limit) => service.delete(name, limit)),
     giveUp: (name) => admin((service, limit) => service.giveUp(name, limit)),
+    authorities: (name) => admin((service, limit) => service.authorities(name, limit)),
     users: (name) => admin((service, limit) => service.users(name, limit)),
     read: (request) => admin((service, limit) => service.read(request, limit)),
     leases: (name) => admin((service, limit) => service.leases(name, limit)),

@@ -189,6 +189,7 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'GET /v1/keyspaces/{name}/keys': ['admin'],
   'GET /v1/keyspaces/{name}/leases': ['admin'],
   'GET /v1/keyspaces/{name}/users': ['admin'],
+  'GET /v1/keyspaces/{name}/authorities': ['admin'],
   'POST /v1/keyspaces/{name}/load': ['admin', '\0'.repeat(8)],
   'POST /v1/keyspaces/{name}/amend': ['admin', '\0'.repeat(8)],
   'GET /v1/keyspaces/{name}/loaded': ['admin'],

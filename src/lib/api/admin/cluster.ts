@@ -157,6 +157,8 @@ export const KEYSPACE = {
       clientAuthorities: stringsIn,
     }),
   ),
+  /** The ids of the finished restores, oldest first. Absent if there are none. */
+  restores: optional(stringsIn),
   /** What an unfinished replacement has loaded so far. */
   replacement: optional(objectOf({ source: stringIn, keys: numberIn, leases: numberIn })),
   /** Set only if a key is too large to be written again: the size of the largest such put. */

@@ -21,7 +21,7 @@ export interface KeyspaceChanges extends Partial<KeyspaceSettings> {
   readonly authEnabled?: boolean;
   /**
    * The authorities, in PEM, whose client certificates this keyspace accepts with `--auth`. Empty
-   * removes them. Backups and copies omit them.
+   * removes them. Copies omit them.
    */
   readonly clientAuthorities?: string;
 }
@@ -59,7 +59,18 @@ export interface KeyspaceImport {
   readonly revision: number;
 }
 
-export interface KeyspaceCreation extends Partial<KeyspaceSettings> {
+/** What an import takes over from the keyspace in a backup. */
+export interface KeyspaceInheritance {
+  /** See `KeyspaceChanges`. A replacement ignores them, so that it revives no removed authority. */
+  readonly clientAuthorities?: string;
+  /**
+   * See `KeyspaceStatus.restores`. A replacement adds them to the keyspace's own. Below cluster
+   * version 18 they are ignored, and a keyspace remembers only its last restore.
+   */
+  readonly restores?: readonly string[];
+}
+
+export interface KeyspaceCreation extends Partial<KeyspaceSettings>, KeyspaceInheritance {
   readonly name: string;
   /** Creates the keyspace for an import. It stays closed to clients until `open`. */
   readonly from?: KeyspaceImport;
@@ -161,6 +172,8 @@ export interface KeyspaceService {
   leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]>;
   /** Returns an encoded `KeyspaceAuth` with password hashes, or no bytes without users or roles. */
   users(name: string, limit: ReadLimit): Promise<Uint8Array>;
+  /** Returns the client authorities in PEM, or an empty text. */
+  authorities(name: string, limit: ReadLimit): Promise<string>;
   /**
    * Idempotent. A key whose lease was not loaded before or with it is skipped, because that lease
    * has ended. An import is exempt from the quota. A replacement fails with PRECONDITION_FAILED

@@ -9,7 +9,7 @@ import type {
 import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
-import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
+import { type ErrorCode, hasCode, MatrixError } from '../../kernel/errors.ts';
 import { type Advance, type BackupContext, notify } from '../context.ts';
 import { type ChunkContent, Chunker } from '../format/chunker.ts';
 import type { KeyspaceConfig } from '../format/keyspace-config.ts';
@@ -129,12 +129,36 @@ export async function readConfig(
   context: BackupContext & Pick<KeyspaceCopy, 'keyspaces'>,
   status: KeyspaceStatus,
 ): Promise<KeyspaceConfig> {
-  const { name, quotaBytes, retentionMs } = status;
+  const { name, quotaBytes, retentionMs, restores } = status;
   const users = await callKeyspace(context, {
     action: `read the users of keyspace ${name}`,
     call: (call) => context.keyspaces.users(name, call),
   }).catch(rethrowAsChange);
-  return { quotaBytes, retentionMs, ...raisedLimitsOf(status), ...(users.length > 0 && { users }) };
+  const clientAuthorities = await readAuthorities(context, status);
+  return {
+    quotaBytes,
+    retentionMs,
+    ...raisedLimitsOf(status),
+    ...(users.length > 0 && { users }),
+    ...(clientAuthorities !== '' && { clientAuthorities }),
+    ...(restores && { restores }),
+  };
+}
+
+async function readAuthorities(
+  context: BackupContext & Pick<KeyspaceCopy, 'keyspaces'>,
+  { name, auth }: KeyspaceStatus,
+): Promise<string> {
+  if (auth === undefined || auth.clientAuthorities.length === 0) return '';
+  return await callKeyspace(context, {
+    action: `read the client authorities of keyspace ${name}`,
+    call: (call) => context.keyspaces.authorities(name, call),
+  }).catch((error: unknown) => {
+    if (!hasCode(error, 'UNSUPPORTED')) return rethrowAsChange(error);
+    // The backup before an upgrade from 0.2.0 must not fail.
+    notify(context, `The node is too old to export the client authorities of keyspace ${name}`);
+    return '';
+  });
 }
 
 interface Reading {

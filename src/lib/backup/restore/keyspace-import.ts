@@ -6,6 +6,7 @@ import {
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
   type KeyspaceContent,
+  type KeyspaceInheritance,
   type KeyspaceService,
   type KeyspaceStatus,
 } from '../../api/keyspace/keyspace-service.ts';
@@ -81,7 +82,7 @@ export function conflictOf(job: Import, existing: KeyspaceStatus): string | unde
 }
 
 /** No client sees the content until `openKeyspace`. A replacement keeps the live settings. */
-export function createKeyspace(context: ImportContext, job: Import): Promise<KeyspaceStatus> {
+export async function createKeyspace(context: ImportContext, job: Import): Promise<KeyspaceStatus> {
   const { name, keyspace, backup, revision: restored = keyspace.revision } = job;
   const { quotaBytes, retentionMs } = keyspace.config;
   const settings = job.isReplacement
@@ -96,10 +97,31 @@ export function createKeyspace(context: ImportContext, job: Import): Promise<Key
   const elapsed = restored > atBackup ? floor - atBackup : 0;
   const revision = aboveLostRevisions({ revision: restored + elapsed, floor });
   const from = { source: sourceOf(job), revision };
-  return callWithRetries(context, {
+  const request = { name, ...settings, ...inheritanceOf(job), from };
+  const status = await callWithRetries(context, {
     action: `${job.isReplacement ? 'replace' : 'create'} keyspace ${name}`,
-    call: (call) => context.keyspaces.create({ name, ...settings, from }, call),
+    call: (call) => context.keyspaces.create(request, call),
   });
+  if (keyspace.config.clientAuthorities && !status.auth?.clientAuthorities.length) {
+    const remedy = `\`mkv keyspace set ${name} --client-ca FILE\``;
+    notify(context, `Keyspace ${name} does not get the backup's client authorities: see ${remedy}`);
+  }
+  return status;
+}
+
+/**
+ * A copy under another name inherits nothing: the original's certificates would be valid in it even
+ * after the original has removed their authority. A replacement keeps the live authorities.
+ */
+function inheritanceOf({ name, keyspace, restoreId, isReplacement }: Import): KeyspaceInheritance {
+  if (name !== keyspace.name) return {};
+  const { clientAuthorities } = keyspace.config;
+  // This restore counts only once it has finished here.
+  const restores = keyspace.config.restores?.filter((id) => id !== restoreId);
+  return {
+    ...(restores && { restores }),
+    ...(clientAuthorities && !isReplacement && { clientAuthorities }),
+  };
 }
 
 /** Loads what is missing, and checks the counts. Returns the number of chunks that it loaded. */

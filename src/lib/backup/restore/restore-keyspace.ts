@@ -2,6 +2,7 @@
 // a free name or in place. Running it again resumes it.
 
 import type { KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
+import { checkRestoreId } from '../../api/keyspace/restore-ids.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { withAdvice } from '../backup-error.ts';
 import { type Advance, notify, startProgress } from '../context.ts';
@@ -31,7 +32,7 @@ import {
 } from './keyspace-import.ts';
 import { loadChanges } from './load-changes.ts';
 import type { RestoreOptions, RestoreResult } from './restore-backup.ts';
-import { type Choice, checkRestoreId, choiceIn } from './restore-source.ts';
+import { type Choice, choiceIn, hasRestored } from './restore-source.ts';
 
 export interface KeyspaceRestoreOptions
   extends ImportContext,
@@ -102,13 +103,20 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
   });
 }
 
-/** With `skipIfRestored`, the backup and revision that a finished run with this id restored. */
-export function finishedChoice(
+/** True with `skipIfRestored`, if a run with this id has finished. */
+export function isFinished(
   { restoreId, skipIfRestored }: Pick<KeyspaceRestoreOptions, 'restoreId' | 'skipIfRestored'>,
   status: KeyspaceStatus | undefined,
-): Choice | undefined {
-  const counts = restoreId !== undefined && skipIfRestored === true && status?.phase === 'open';
-  return counts ? choiceIn(status.source, restoreId) : undefined;
+): boolean {
+  return restoreId !== undefined && skipIfRestored === true && hasRestored(status, restoreId);
+}
+
+/** The choice of a finished run. Fails after a later restore, which has left only the run's id. */
+function finishedChoice(existing: KeyspaceStatus, restoreId: string): Choice {
+  const choice = choiceIn(existing.source, restoreId);
+  if (choice !== undefined) return choice;
+  const text = `A run with the id ${restoreId} has restored keyspace ${existing.name} earlier`;
+  throw new MatrixError('PRECONDITION_FAILED', text);
 }
 
 /** Keeps an earlier run's choice, because newer backups appear, as a restore itself causes one. */
@@ -118,8 +126,9 @@ function earlierChoice(
 ): Pick<KeyspaceRestoreOptions, 'name' | 'moment'> {
   if (options.restoreId === undefined || existing === undefined) return {};
   const unfinished = existing.phase === 'loading' ? existing : existing.replacement;
-  const choice =
-    finishedChoice(options, existing) ?? choiceIn(unfinished?.source ?? '', options.restoreId);
+  const choice = isFinished(options, existing)
+    ? finishedChoice(existing, options.restoreId)
+    : choiceIn(unfinished?.source ?? '', options.restoreId);
   if (choice === undefined) return {};
   const { name, revision } = choice;
   return { name, moment: revision === undefined ? undefined : { revision } };
@@ -137,7 +146,7 @@ async function check(
   options: KeyspaceRestoreOptions,
   { job, existing }: Plan,
 ): Promise<RestoreResult['outcome']> {
-  if (finishedChoice(options, existing) !== undefined) return 'already-restored';
+  if (isFinished(options, existing)) return 'already-restored';
   const source = sourceOf(job);
   if (job.isReplacement && existing?.replacement?.source === source) return 'resumed';
   const isRestored = existing?.phase === 'open' && existing.source === source;
@@ -181,7 +190,7 @@ async function checkNotOvertaken(
   options: KeyspaceRestoreOptions,
   { job, status }: { readonly job: Import; readonly status: KeyspaceStatus },
 ): Promise<void> {
-  if (finishedChoice(options, status) === undefined) return;
+  if (!isFinished(options, status)) return;
   const [name, source] = [job.name, sourceOf(job)];
   if (status.replacement?.source === source) {
     await callWithRetries(options, {

@@ -1,10 +1,11 @@
 // The text by which a keyspace remembers what it was restored from. It makes a restore resumable,
 // and lets a repeated command see that the restore is complete.
 
-import { invalid } from '../../kernel/errors.ts';
+import type { KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
+import { restoreIdIn } from '../../api/keyspace/restore-ids.ts';
 import type { BackupSummary } from '../format/manifest.ts';
 
-const SOURCE = /^keyspace \S+ of backup (\S+) \(\w+\)(?: at revision (\d+))? for (\S+)$/;
+const SOURCE = /^keyspace \S+ of backup (\S+) \(\w+\)(?: at revision (\d+))? for \S+$/;
 
 export interface Source {
   readonly backup: BackupSummary;
@@ -27,12 +28,13 @@ export function formatSource({ backup, keyspace, revision, restoreId }: Source):
 
 /** What an earlier run with this id chose. Undefined if the source is that of another restore. */
 export function choiceIn(source: string, restoreId: string): Choice | undefined {
-  const [, name, revision, id] = SOURCE.exec(source) ?? [];
-  if (name === undefined || id !== restoreId) return undefined;
+  const [, name, revision] = SOURCE.exec(source) ?? [];
+  if (name === undefined || restoreIdIn(source) !== restoreId) return undefined;
   return { name, revision: revision === undefined ? undefined : Number(revision) };
 }
 
-export function checkRestoreId(id: string): void {
-  if (/^[!-~]{1,64}$/.test(id)) return;
-  throw invalid('The id of a restore must have 1 to 64 printable ASCII characters, and no space');
+/** True if a restore with this id has finished. A node of 0.2.0 reports only the source. */
+export function hasRestored(status: KeyspaceStatus | undefined, restoreId: string): boolean {
+  if (status?.phase !== 'open') return false;
+  return status.restores?.includes(restoreId) ?? restoreIdIn(status.source) === restoreId;
 }

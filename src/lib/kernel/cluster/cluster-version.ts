@@ -73,6 +73,9 @@ export const KEYSPACE_AUTH_VERSION = 17;
 /** A keyspace records the epochs of its history. */
 export const EPOCH_VERSION = 18;
 
+/** A keyspace remembers its restores, and takes client authorities from a backup. */
+export const INHERITANCE_VERSION = 18;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 18;
 

@@ -19,6 +19,7 @@ import {
   CLIENT_AUTHORITIES_BYTES_MAX,
   USERS_BYTES_MAX,
 } from '../../../lib/api/keyspace/keyspace-users.ts';
+import { RESTORE_ID_LENGTH_MAX, RESTORES_MAX } from '../../../lib/api/keyspace/restore-ids.ts';
 import { authorizeKeyspace } from '../../../lib/auth/keyspace-access.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
@@ -45,6 +46,7 @@ import {
 const SETTINGS = ['quotaBytes', 'retentionMs', 'maxRequestBytes', 'maxTxnOps'];
 const MODES = ['readOnly', 'authEnabled'];
 const JSON_BYTES_MAX = 4096;
+const RESTORES_BYTES_MAX = RESTORES_MAX * (RESTORE_ID_LENGTH_MAX + 2);
 const CHANGE = { ...POST, permission: 'admin' } as const;
 
 export function keyspaceRoutes(keyspaces: KeyspaceService): Route[] {
@@ -74,10 +76,18 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
     {
       ...CHANGE,
       path: '/v1/keyspaces',
-      summary: 'Creates a keyspace: {"name", "from"?, "replace"?}, and the limits of /configure',
-      bodyBytesMax: JSON_BYTES_MAX,
+      summary:
+        'Creates a keyspace: {"name", "from"?, "replace"?, "restores"?, "clientAuthorities"?}, and the limits of /configure',
+      bodyBytesMax: JSON_BYTES_MAX + 2 * (CLIENT_AUTHORITIES_BYTES_MAX + RESTORES_BYTES_MAX),
       handle: async ({ body, context, audit }) => {
-        const json = parseFields(body, ['name', 'from', 'replace', ...SETTINGS]);
+        const json = parseFields(body, [
+          'name',
+          'from',
+          'replace',
+          'restores',
+          'clientAuthorities',
+          ...SETTINGS,
+        ]);
         const from = 'from' in json && { from: readImport(json['from']) };
         const replace = 'replace' in json && { replace: booleanField(json, 'replace') };
         const request = {
@@ -87,8 +97,13 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
           ...replace,
         };
         const { name, ...details } = request;
-        audit({ keyspace: name, ...details });
-        return jsonResponse(await keyspaces.create(request, context), 201);
+        const pem = optionalString(json, 'clientAuthorities');
+        audit({ keyspace: name, ...details, ...auditedAuthorities(pem) });
+        const inheritance = {
+          ...(pem !== undefined && { clientAuthorities: pem }),
+          ...('restores' in json && { restores: stringsField(json, 'restores') }),
+        };
+        return jsonResponse(await keyspaces.create({ ...request, ...inheritance }, context), 201);
       },
     },
     {
@@ -113,13 +128,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
         ]);
         const pem = optionalString(json, 'clientAuthorities');
         const plain = { ...readSettings(json), ...Object.fromEntries(modes) };
-        // Audit only the fingerprints, because the PEM text may also hold a private key.
-        const audited =
-          pem !== undefined &&
-          authoritiesIn(pem)
-            .map((one) => one.fingerprint)
-            .join();
-        request.audit({ ...plain, ...(audited !== false && { clientAuthorities: audited }) });
+        request.audit({ ...plain, ...auditedAuthorities(pem) });
         const settings = { ...plain, ...(pem !== undefined && { clientAuthorities: pem }) };
         const name = nameOf(request);
         return jsonResponse(await keyspaces.configure({ name, ...settings }, request.context));
@@ -180,6 +189,18 @@ function contentRoutes(keyspaces: KeyspaceService): Route[] {
       handle: (request) => {
         const limit = authorizeRead(request, 'admin');
         return binaryResponse(request, () => keyspaces.users(nameOf(request), limit));
+      },
+    },
+    {
+      ...GET,
+      path: '/v1/keyspaces/{name}/authorities',
+      permission: 'authenticated',
+      summary: 'Reads the client authorities of a keyspace, in PEM',
+      handle: async (request) => {
+        const limit = authorizeRead(request, 'admin');
+        return jsonResponse({
+          clientAuthorities: await keyspaces.authorities(nameOf(request), limit),
+        });
       },
     },
     {
@@ -278,6 +299,13 @@ export async function binaryResponse(
   return rawResponse(body, { 'content-type': 'application/octet-stream' });
 }
 
+/** Only the fingerprints, because the PEM text may also hold a private key. */
+function auditedAuthorities(pem: string | undefined): { readonly clientAuthorities?: string } {
+  if (pem === undefined) return {};
+  const fingerprints = authoritiesIn(pem).map((one) => one.fingerprint);
+  return { clientAuthorities: fingerprints.join() };
+}
+
 function loadOf(request: RouteRequest): { readonly name: string; readonly source: string } {
   return { name: nameOf(request), source: request.query.requiredText('source') };
 }
@@ -306,6 +334,12 @@ function integerField(json: JsonObject, name: string): number {
   const value = json[name];
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value;
   throw invalid(`Field "${name}" is not a non-negative integer`);
+}
+
+function stringsField(json: JsonObject, name: string): string[] {
+  const value = json[name];
+  if (Array.isArray(value) && value.every((item) => typeof item === 'string')) return value;
+  throw invalid(`Field "${name}" is not a list of strings`);
 }
 
 function booleanField(json: JsonObject, name: string): boolean {

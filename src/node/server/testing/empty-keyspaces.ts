@@ -20,6 +20,7 @@ export const EMPTY_KEYSPACES: KeyspaceService = {
   read: async () => ({ revision: 1, keys: [], isLast: true }),
   leases: async () => [],
   users: async () => new Uint8Array(),
+  authorities: async () => '',
   load: accept,
   amend: accept,
   readLoaded: async () => ({ revision: 1, keys: [], isLast: true }),

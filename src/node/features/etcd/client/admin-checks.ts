@@ -5,6 +5,8 @@ import {
   KEYSPACE_LOAD_ITEMS_MAX,
   type KeyspaceChanges,
   type KeyspaceContent,
+  type KeyspaceCreation,
+  type KeyspaceInheritance,
   QUOTA_BYTES_MAX,
   QUOTA_BYTES_MIN,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
@@ -19,6 +21,7 @@ import {
   type RequestLimits,
   raisedLimitsOf,
 } from '../../../../lib/api/keyspace/request-limits.ts';
+import { checkRestoreId } from '../../../../lib/api/keyspace/restore-ids.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../../lib/kernel/quantity.ts';
 import { certificateError, certificatesIn } from '../../../../lib/tls/pem.ts';
@@ -72,6 +75,14 @@ export function authSettingsOf(changes: KeyspaceChanges): KeyspaceAuthSettings |
   const { authEnabled: enabled, clientAuthorities: pem } = changes;
   if (enabled === undefined && pem === undefined) return undefined;
   return { enabled, clientAuthorities: pem && checkAuthorities(pem) };
+}
+
+export function inheritanceOf(request: KeyspaceCreation): Required<KeyspaceInheritance> {
+  const { from, restores = [], clientAuthorities: pem = '' } = request;
+  if (from === undefined && restores.length + pem.length > 0)
+    throw invalid('Only an import can have restores and client authorities');
+  for (const id of restores) checkRestoreId(id);
+  return { restores, clientAuthorities: pem && checkAuthorities(pem) };
 }
 
 /** Keeps only the certificates, in case the text also contains a private key. */

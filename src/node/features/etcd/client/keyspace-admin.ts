@@ -3,6 +3,7 @@
 import { checkKeyspaceName } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import {
   DEFAULT_KEYSPACE_SETTINGS,
+  type KeyspaceInheritance,
   type KeyspaceLease,
   type KeyspacePage,
   type KeyspaceService,
@@ -11,12 +12,14 @@ import {
   type ReadLimit,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { hasRaisedLimits, raisedLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
+import { joinRestores } from '../../../../lib/api/keyspace/restore-ids.ts';
 import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
 import {
   AMENDMENT_VERSION,
   CATALOG_VERSION,
+  INHERITANCE_VERSION,
   KEYSPACE_VERSION,
   READ_ONLY_VERSION,
   REPLACEMENT_VERSION,
@@ -29,6 +32,7 @@ import { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.
 import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
 import { EtcdError, etcdError, type Failure, failureOf, ignoreNotFound } from '../etcd-error.ts';
 import { START_MAX } from '../etcd-limits.ts';
+import type { AuthState } from '../state/auth/auth-state.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
 import {
@@ -37,6 +41,7 @@ import {
   checkSettings,
   checkSource,
   decodeUsers,
+  inheritanceOf,
   isWithin,
   storedSettingsOf,
 } from './admin-checks.ts';
@@ -71,6 +76,7 @@ const FEATURES = {
   readOnly: { subject: 'A read-only keyspace', version: READ_ONLY_VERSION },
   amend: { subject: 'A live move', version: AMENDMENT_VERSION },
   replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
+  inherit: { subject: 'Restoring client authorities', version: INHERITANCE_VERSION },
   giveUp: { subject: 'Giving up a keyspace', version: CATALOG_VERSION },
 };
 const DELETION_POLL_MS = 50;
@@ -118,9 +124,16 @@ export class KeyspaceAdmin implements KeyspaceService {
     const id = view(generateBytes(random, 8)).readBigUInt64BE();
     const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(request) };
     const state = { ...KeyspaceState.decode(EMPTY), id, source, ...settings };
+    const inheritance = { source, ...inheritanceOf(request) };
     await this.#requireSupport(request, limit);
+    if (inheritance.clientAuthorities !== '')
+      await this.#gate.run('inherit', contextOf(name, limit), () => Promise.resolve());
     if (request.replace === true && (await this.#replace(request, limit)))
-      return await this.#statusAfter('changed', name, limit);
+      return await this.#inherit(
+        await this.#statusAfter('changed', name, limit),
+        inheritance,
+        limit,
+      );
     await this.#run(name, limit, async (context) => {
       // A vacant shard may be dropped between the two steps.
       for (let isCreated = false; !isCreated; ) {
@@ -134,7 +147,7 @@ export class KeyspaceAdmin implements KeyspaceService {
         isCreated = (await created.catch(ignoreNotFound)) !== undefined;
       }
     });
-    return await this.#statusAfter('created', name, limit);
+    return await this.#inherit(await this.#statusAfter('created', name, limit), inheritance, limit);
   }
 
   async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
@@ -194,12 +207,12 @@ export class KeyspaceAdmin implements KeyspaceService {
     });
   }
 
-  users(name: string, limit: ReadLimit): Promise<Uint8Array> {
-    const { router } = this.#options;
-    return this.#run(name, limit, async (context) => {
-      const { authTag } = await router.status(context);
-      return (await router.auth.at(name, authTag)).exported;
-    });
+  async users(name: string, limit: ReadLimit): Promise<Uint8Array> {
+    return (await this.#authOf(name, limit)).exported;
+  }
+
+  async authorities(name: string, limit: ReadLimit): Promise<string> {
+    return (await this.#authOf(name, limit)).record.clientAuthorities;
   }
 
   async load({ name, source, ...content }: RequestOf<'load'>, limit: WaitLimit): Promise<void> {
@@ -290,6 +303,38 @@ export class KeyspaceAdmin implements KeyspaceService {
         }
         await sleep(clock, PURGE_POLL_MS, limit.signal);
       }
+    });
+  }
+
+  /**
+   * Also stores the id of the last restore, whose source a replacement will overwrite. `status`
+   * must be read after the import has begun, because no other restore can finish then.
+   */
+  async #inherit(
+    status: KeyspaceStatus,
+    inheritance: Required<KeyspaceInheritance> & { readonly source: string },
+    limit: WaitLimit,
+  ): Promise<KeyspaceStatus> {
+    const { name } = status;
+    const restores = joinRestores(inheritance.restores, status.restores ?? []);
+    const hasAuthorities = inheritance.clientAuthorities !== '';
+    if (restores.length === 0 && !hasAuthorities) return status;
+    const action = { case: 'inherit', value: { ...inheritance, restores } } as const;
+    try {
+      await this.#gate.run('inherit', contextOf(name, limit), () =>
+        this.#command(name, action, limit),
+      );
+    } catch (error) {
+      if (hasAuthorities || !hasCode(error, 'UNSUPPORTED')) throw error;
+    }
+    return await this.#statusAfter('changed', name, limit);
+  }
+
+  #authOf(name: string, limit: ReadLimit): Promise<AuthState> {
+    const { router } = this.#options;
+    return this.#run(name, limit, async (context) => {
+      const { authTag } = await router.status(context);
+      return await router.auth.at(name, authTag);
     });
   }
 

@@ -23,6 +23,7 @@ import { etcdError } from '../etcd-error.ts';
 import { orZeroEpoch } from '../state/epochs.ts';
 import { contextOf, rethrowAsMatrixError } from './keyspace-admin.ts';
 import type { KeyspaceContext, KeyspaceRouter, Reply } from './keyspace-router.ts';
+import { restoresOf } from './keyspace-status.ts';
 import { EVERY_KEY } from './ranges.ts';
 
 export interface KeyspaceChangesOptions {
@@ -110,6 +111,13 @@ export class KeyspaceChanges implements ChangeService {
 function configTagOf({ value, authTag }: Reply<KeyspaceDescription>): string {
   const state = must(value.state, 'An open keyspace must have a state');
   const { quotaBytes, retentionMs, maxRequestBytes, maxTxnOps } = state;
-  const config = [quotaBytes, retentionMs, maxRequestBytes, maxTxnOps, authTag];
+  const config = [
+    quotaBytes,
+    retentionMs,
+    maxRequestBytes,
+    maxTxnOps,
+    authTag,
+    ...restoresOf(value),
+  ];
   return createHash('sha256').update(config.join(' ')).digest('hex').slice(0, 16);
 }

@@ -2,6 +2,7 @@
 
 import type { KeyspaceStatus } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { requestLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
+import { joinRestores, restoreIdIn } from '../../../../lib/api/keyspace/restore-ids.ts';
 import {
   type KeyspaceDescription,
   KeyspacePhase,
@@ -28,13 +29,21 @@ export function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStat
   const { spareKeys, spareLeases } = shard;
   const loaded = { source: state.spare?.source ?? '', keys: spareKeys, leases: spareLeases };
   const modes = { readOnly: state.readOnly, ...(loaded.source !== '' && { replacement: loaded }) };
+  const restores = restoresOf({ ...shard, state });
   return {
     ...settings,
     ...modes,
     ...(shard.auth && { auth: shard.auth }),
+    ...(restores.length > 0 && { restores }),
     ...content,
     ...fullnessOf(shard, quotaBytes),
   };
+}
+
+/** The ids of the finished restores, oldest first. */
+export function restoresOf({ state, restores }: KeyspaceDescription): readonly string[] {
+  const last = state?.phase === KeyspacePhase.OPEN ? restoreIdIn(state.source) : undefined;
+  return last === undefined ? restores : joinRestores(restores, [last]);
 }
 
 function fullnessOf(

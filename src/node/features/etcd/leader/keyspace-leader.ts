@@ -243,6 +243,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       full,
       auth: machine && summaryOf(machine.auth),
       epochs: [...(machine?.epochs ?? [])],
+      restores: [...(machine?.restores ?? [])],
       indexBytes: machine?.indexBytesOf(machine.charged),
     };
     const authTag = machine?.auth.tag ?? 0;

@@ -16,10 +16,12 @@ import type { Steps } from '../../../../lib/kernel/steps.ts';
 import {
   type KeyspaceAmendment,
   KeyspaceEpochs,
+  type KeyspaceInheritance,
   type KeyspaceLease,
   type KeyspaceLoad,
   KeyspacePhase,
   type KeyspaceReplace,
+  KeyspaceRestores,
   type KeyspaceSettings,
   type KeyspaceSpare,
   KeyspaceState,
@@ -28,6 +30,7 @@ import type { StateReader } from '../../../core/shard/model/state-machine.ts';
 import { openRecord } from '../../../core/storage/checksum.ts';
 import { etcdError } from '../etcd-error.ts';
 import { AuthState } from './auth/auth-state.ts';
+import { withAuthorities } from './auth/change-auth.ts';
 import { Content } from './content.ts';
 import { withEpoch } from './epochs.ts';
 import type { Records } from './records.ts';
@@ -40,6 +43,7 @@ export class Lifecycle {
   spare: Content | undefined;
   auth = AuthState.NONE;
   epochs: Epoch[] = [];
+  restores: string[] = [];
 
   /** The contents are empty until `load`. */
   constructor(records: Records, state = KeyspaceState.decode(EMPTY)) {
@@ -58,6 +62,7 @@ export class Lifecycle {
     const auth = read(this.records.authKey());
     if (auth.length > 0) this.auth = new AuthState(auth);
     this.epochs = KeyspaceEpochs.decode(read(this.records.epochsKey())).epochs;
+    this.restores = KeyspaceRestores.decode(read(this.records.restoresKey())).ids;
     await content.load(reader, state);
     if (state.spare !== undefined) await spare?.load(reader, state.spare);
   }
@@ -125,6 +130,12 @@ export class Lifecycle {
     state.maxTxnOps = settings.maxTxnOps ?? state.maxTxnOps;
   }
 
+  inherit({ source, restores, clientAuthorities }: KeyspaceInheritance): void {
+    const isLoading = this.state.phase === KeyspacePhase.LOADING && source === this.state.source;
+    if (isLoading) this.setAuth(withAuthorities(this.auth, clientAuthorities));
+    if (isLoading || this.#replacementFrom(source) !== undefined) this.#setRestores(restores);
+  }
+
   *import(load: KeyspaceLoad): Steps<void> {
     const replacement = this.#replacementFrom(load.source);
     if (replacement !== undefined)
@@ -172,6 +183,7 @@ export class Lifecycle {
     if (this.state.phase === KeyspacePhase.UNSPECIFIED) throw etcdError('keyspaceNotFound');
     this.state.phase = KeyspacePhase.DELETING;
     this.setAuth(AuthState.NONE);
+    this.#setRestores([]);
     this.discardReplacement();
   }
 
@@ -182,6 +194,13 @@ export class Lifecycle {
     if (!content.isEmpty || this.spare !== undefined) return;
     const { revision, generation, lastGeneration } = state;
     this.state = { ...KeyspaceState.decode(EMPTY), revision, generation, lastGeneration };
+  }
+
+  #setRestores(ids: string[]): void {
+    const key = this.records.restoresKey();
+    if (ids.length > 0) this.records.put(key, KeyspaceRestores.encode({ ids }));
+    else if (this.restores.length > 0) this.records.delete(key);
+    this.restores = ids;
   }
 
   // ---- the spare content -----------------------------------------------------------------------

@@ -23,6 +23,7 @@ export const VALUE = 0x76;
 
 const AUTH = 0x61;
 const EPOCHS = 0x65;
+const RESTORES = 0x72;
 const GENERATION = 0x77;
 const RECORD_VERSION = 1;
 /** The approximate memory of a buffered write, without its key and record. */
@@ -68,6 +69,11 @@ export class Records {
   /** Only generation 0 has this record, which outlasts a replacement. */
   authKey(): Uint8Array {
     return this.#key(AUTH, 0);
+  }
+
+  /** Like `authKey`. */
+  restoresKey(): Uint8Array {
+    return this.#key(RESTORES, 0);
   }
 
   /** Like `authKey`. This record also outlasts a deletion, as the revision does. */

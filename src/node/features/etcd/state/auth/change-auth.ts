@@ -50,6 +50,10 @@ export function importAuth(auth: AuthState, imported: KeyspaceAuth): AuthState {
   return new AuthState(KeyspaceAuth.encode({ ...imported, clientAuthorities }));
 }
 
+export function withAuthorities(auth: AuthState, clientAuthorities: string): AuthState {
+  return new AuthState(KeyspaceAuth.encode({ ...auth.record, clientAuthorities }));
+}
+
 /** Sorts the names by their UTF-8 bytes, as etcd does. */
 export function sortedNames(names: Iterable<string>): string[] {
   return [...names]

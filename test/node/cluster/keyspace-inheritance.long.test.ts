@@ -1,0 +1,137 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { KeyspaceChanges } from '../../../src/lib/api/keyspace/keyspace-service.ts';
+import { RESTORES_MAX } from '../../../src/lib/api/keyspace/restore-ids.ts';
+import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
+import { INHERITANCE_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { TestAuthority } from '../../../src/lib/tls/testing/test-authority.ts';
+import { failing, startBackups } from './keyspace-backup-cluster.ts';
+
+const [AUTHORITY, OTHER_AUTHORITY] = [await TestAuthority.create(), await TestAuthority.create()];
+const ROLLBACK = { replace: true, skipIfRestored: true };
+const RESTORED_EARLIER = { code: 'PRECONDITION_FAILED', message: /restored keyspace k earlier/ };
+
+let wallTime = Date.UTC(2027, 0, 1);
+
+const newStore = () => new MemoryStore({ wallNow: () => wallTime });
+
+async function start(store = newStore(), version: { supportedVersion?: number } = {}) {
+  // Each cluster starts later than the backups of the one before it.
+  wallTime += 60_000;
+  const world = await startBackups({ store, wallTime }, {}, { configOf: () => version });
+  const { admin, cluster, context, limit } = world;
+  return {
+    ...world,
+    store,
+    configure: (changes: KeyspaceChanges) =>
+      admin((keyspaces) => keyspaces.configure({ name: 'k', ...changes }, limit())),
+    authorities: (name = 'k') => admin((keyspaces) => keyspaces.authorities(name, limit())),
+    configTag: async () => (await cluster.settle(context.changes.head('k', limit()))).configTag,
+  };
+}
+
+test('a keyspace and a cluster are restored with their client authorities', async () => {
+  const world = await start();
+  await world.create('k');
+  await world.configure({ authEnabled: true });
+  const tag = await world.configTag();
+  const { auth } = await world.configure({ clientAuthorities: AUTHORITY.cert });
+  assert.notEqual(await world.configTag(), tag);
+  const pem = await world.authorities();
+  await world.backUp();
+  await world.remove('k');
+  await world.restoreOne();
+  assert.deepEqual([(await world.status()).auth, await world.authorities()], [auth, pem]);
+
+  const target = await start(world.store);
+  await target.restore();
+  assert.deepEqual([(await target.status()).auth, await target.authorities()], [auth, pem]);
+});
+
+test('neither a replacement nor a copy revives a client authority', async () => {
+  const world = await start();
+  await world.create('k');
+  await world.configure({ clientAuthorities: AUTHORITY.cert });
+  await world.backUpOnly(['k']);
+  for (const clientAuthorities of [OTHER_AUTHORITY.cert, '']) {
+    await world.configure({ clientAuthorities });
+    const live = await world.authorities();
+    await world.restoreOne({ replace: true });
+    assert.equal(await world.authorities(), live);
+  }
+  await world.restoreOne({ as: 'copy' });
+  assert.equal(await world.authorities('copy'), '');
+  assert.match(world.notices.join('\n'), /copy does not get the backup's client authorities/);
+});
+
+test('a keyspace remembers every finished restore, across a restart and in its backups', async () => {
+  const world = await start();
+  await world.create('k');
+  await world.backUpOnly(['k']);
+  const tag = await world.configTag();
+  await world.restoreOne({ ...ROLLBACK, restoreId: 'first' });
+  assert.notEqual(await world.configTag(), tag);
+  await world.restoreOne({ ...ROLLBACK, restoreId: 'second' });
+  const keyspaces = world.intercepted(failing('open'));
+  await assert.rejects(world.restoreOne({ ...ROLLBACK, restoreId: 'unfinished', keyspaces }));
+  await world.restoreOne({ replace: true });
+  await world.put('key', 'newer');
+  await world.backUp();
+  for (const name of ['n1', 'n2', 'n3']) await world.cluster.restart(name);
+
+  const [cluster, keyspace] = [await start(world.store), await start(world.store)];
+  await cluster.restore();
+  await keyspace.create('k');
+  await keyspace.restoreOne({ replace: true });
+  for (const one of [world, cluster, keyspace]) {
+    assert.deepEqual((await one.status()).restores, ['first', 'second']);
+    await one.put('key', 'newest');
+    await assert.rejects(one.restoreOne({ ...ROLLBACK, restoreId: 'first' }), RESTORED_EARLIER);
+    assert.deepEqual(await one.pairs(), ['key=newest']);
+  }
+
+  await world.restoreOne({ as: 'copy' });
+  await world.remove('k');
+  await world.create('k');
+  for (const name of ['copy', 'k']) assert.equal((await world.status(name)).restores, undefined);
+  // The backup has this id, but the new keyspace has not been restored with it.
+  await world.restoreOne({ ...ROLLBACK, restoreId: 'first' });
+  assert.deepEqual(await world.pairs(), ['key=newer']);
+});
+
+test('a keyspace forgets its oldest restores first', async () => {
+  const { admin, status } = await start();
+  const restores = Array.from({ length: RESTORES_MAX }, (_, index) => `id-${index}`);
+  const from = { source: 'keyspace k of backup b (0) for last', revision: 1 };
+  await admin((keyspaces, limit) => keyspaces.create({ name: 'k', from, restores }, limit));
+  await admin((keyspaces, limit) => keyspaces.open({ name: 'k', ...from }, limit));
+  assert.deepEqual((await status()).restores, [...restores.slice(1), 'last']);
+  for (const request of [
+    { restores },
+    { from, restores: ['a b'] },
+    { from, clientAuthorities: 'x' },
+  ])
+    await assert.rejects(
+      admin((keyspaces, limit) => keyspaces.create({ name: 'other', ...request }, limit)),
+      { code: 'INVALID_ARGUMENT' },
+    );
+});
+
+test('the last restore before cluster version 18 is remembered after it', async () => {
+  const version = { supportedVersion: INHERITANCE_VERSION - 1 };
+  const world = await start(newStore(), version);
+  await world.create('k');
+  await world.configure({ clientAuthorities: AUTHORITY.cert });
+  await world.backUpOnly(['k']);
+  for (const restoreId of ['first', 'second']) await world.restoreOne({ ...ROLLBACK, restoreId });
+  const empty = await start(world.store, version);
+  await assert.rejects(empty.restoreOne(), { code: 'UNSUPPORTED' });
+  assert.deepEqual(await empty.phases(), []);
+
+  version.supportedVersion = INHERITANCE_VERSION;
+  for (const name of [...world.cluster.members.keys()]) await world.cluster.restart(name);
+  await world.cluster.run(10_000);
+  const { keyspaces } = world.cluster.member('n4').node.etcd;
+  await world.restoreOne({ ...ROLLBACK, restoreId: 'third', keyspaces });
+  assert.deepEqual((await world.status()).restores, ['second', 'third']);
+});
