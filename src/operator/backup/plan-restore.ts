@@ -108,7 +108,11 @@ function earlierRestore({ resource, receipt }: World): Progress | undefined {
   const restored = successIn(receipt?.data?.['restored'] ?? '') ?? recordedResultOf(resource);
   // Compare the Job's name, because a renamed copy of the resource has the annotation too.
   if (restored?.job !== workloadName(resource)) return undefined;
-  const message = `nothing was changed, because this restore has already run at ${restored.completedAt}: to restore again, use another metadata.name`;
+  return skipped(restored);
+}
+
+function skipped(restored: Success): Progress {
+  const message = `nothing was changed, because this restore had already run by ${restored.completedAt}: to restore again, use another metadata.name`;
   return { phase: 'Completed', restored, complete: yes('RestoredEarlier', message) };
 }
 
@@ -159,6 +163,7 @@ function conclude(
   const effect = effectOf(job, world);
   if (effect === 'restored') return completeWith(success);
   if (effect === 'already-restored') {
+    if (keyspaceNameOf(world.resource) !== undefined) return skipped(success);
     const message = `nothing was changed, because the cluster had already been restored from backup ${success.name}: restore into a new cluster, or copy keys into this one with \`mkv restore --prefix\``;
     return failWith(success, no('AlreadyRestored', message));
   }

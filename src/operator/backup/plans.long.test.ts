@@ -671,11 +671,26 @@ test('the restore of a keyspace starts while another one has no quorum', () => {
   assert.equal(planRestore(world).write?.kind, 'Job');
 });
 
+test('a restore that the keyspace remembers reports RestoredEarlier, unless it has lost a pod', () => {
+  const world = { ...tenantWorld({}), resource: ROLLBACK };
+  const job = changed(must(planRestore(world).write, 'A Job'), { uid: 'run' });
+  const pods = [exited(0, { outcome: 'already-restored' })];
+  const reasons = [0, 1].map((failed) => {
+    const workload = { ...job, status: { ...Object(jobOf(0, { Complete: [1] }).status), failed } };
+    const plan = planRestore({ ...world, workload, pods });
+    return [plan.status.phase, conditionOf(plan, 'Complete')?.reason];
+  });
+  assert.deepEqual(reasons, [
+    ['Completed', 'RestoredEarlier'],
+    ['Completed', 'Restored'],
+  ]);
+});
+
 test('the restore of a keyspace does not run again when its resource is created again', () => {
   const world = { ...tenantWorld({}), resource: ROLLBACK };
   const job = changed(must(planRestore(world).write, 'A Job'), { uid: 'run' });
   const workload = { ...job, status: Object(jobOf(0, { Complete: [1] }).status) };
-  const pods = [exited(0, { ...GOOD, outcome: 'already-restored', revision: 7, restoredKeys: 2 })];
+  const pods = [exited(0, { ...GOOD, outcome: 'restored', revision: 7, restoredKeys: 2 })];
   const { status } = planRestore({ ...world, workload, pods });
   assert.deepEqual(
     [status.phase, status.restored?.revision, status.restored?.keys],

@@ -31,15 +31,16 @@ export function describeApplicable({ resource, cluster }: World): Finding | unde
 
 export function effectOf(job: Job, world: World): RestoreEffect {
   const { resource, cluster, pods } = world;
-  // For a keyspace, mkv skips only what a run with the same restore id has done.
-  if (keyspaceNameOf(resource) !== undefined) return 'restored';
   const exits = pods.filter((pod) => isControlledBy(pod, job)).flatMap((pod) => exitOf(pod) ?? []);
   const outcomes = exits
-    .filter(({ code, result }) => code === 0 && 'name' in result)
+    .filter(({ code, result }) => code === 0 && ('name' in result || 'outcome' in result))
     .map(({ result }) => text(result, 'outcome'));
   if (outcomes.some((outcome) => outcome !== 'already-restored')) return 'restored';
-  const isApplicable = describeApplicable(world) !== undefined;
+  // For a keyspace, mkv skips only what a run with the same restore id has done.
+  const isKeyspace = keyspaceNameOf(resource) !== undefined;
+  const isApplicable = isKeyspace || describeApplicable(world) !== undefined;
   if (outcomes.length === 0) {
+    if (isKeyspace) return 'restored';
     if (!isApplicable) return 'unknown';
     const isRestored = cluster !== undefined && conditionOf(cluster, 'Restored')?.status === 'True';
     return isRestored ? 'restored' : 'unconfirmed';

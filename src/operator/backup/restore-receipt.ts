@@ -1,6 +1,6 @@
-// Records the restore of a keyspace in a ConfigMap that belongs to the cluster. It outlives the
-// MatrixKVRestore, so a resource that a GitOps tool deletes and creates again does not roll the
-// keyspace back once more. The keyspace itself remembers only its last restore.
+// Identifies the restore of a keyspace. The keyspace remembers the id, so a resource that a GitOps
+// tool creates again does not roll it back once more. A ConfigMap of the cluster has a copy of that
+// record, for a keyspace that was lost together with it, or whose cluster version is below 18.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { referenceTo } from '../cluster/ownership.ts';

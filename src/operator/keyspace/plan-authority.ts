@@ -44,7 +44,7 @@ export function planAuthority(
   if (published === undefined || recorded.join() !== authorityUserOf(resource, published)) {
     return { actions: [...revocations, { type: 'create-authority' }] };
   }
-  // A restored keyspace has lost its trust, because backups omit the authorities.
+  // A restored keyspace may trust an earlier authority, or none.
   const auth = stored.keyspace?.auth;
   const isTrusted = auth?.enabled && auth.clientAuthorities.join() === published.fingerprint;
   return { actions: isTrusted ? refresh : [{ type: 'trust', pem: published.pem }, ...refresh] };
