@@ -26,6 +26,7 @@ import {
   send,
   UNFINISHED,
 } from './keyspace-content.ts';
+import { assertLineage } from './keyspace-lineage.ts';
 import { assertProtected } from './keyspace-users.ts';
 
 const TALLY = join('node0', 'db', 'TALLY');
@@ -93,7 +94,7 @@ async function assertLeaseAndHistory(cluster: LocalCluster, format: number): Pro
 async function assertKeyspaces(cluster: LocalCluster, format: number): Promise<void> {
   const url = cluster.url(0);
   const expected = JSON.parse(readFileSync(join(cluster.directory, KEYSPACES_FILE), 'utf8'));
-  assert.equal(expected.length, 2 + Number(format >= 16) + Number(format >= 17));
+  assert.equal(expected.length, 2 + [16, 17, 18].filter((since) => format >= since).length);
   // A later release may add fields to the status.
   const statusless = (all: object[]) => all.map((one) => ({ ...one, status: undefined }));
   const found = await keyspacesOf(url);
@@ -115,7 +116,7 @@ async function assertKeyspaces(cluster: LocalCluster, format: number): Promise<v
   assert.equal(atob(replaced.kvs[0].value), UNFINISHED);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17]) {
+for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18]) {
   test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
@@ -127,6 +128,7 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17]
       if (format >= 8) await assertLeaseAndHistory(cluster, format);
       if (format >= 10) await assertKeyspaces(cluster, format);
       if (format >= 17) await assertProtected(cluster.url(0));
+      if (format >= 18) await assertLineage(cluster.url(0), cluster.directory);
       if (format >= 15) await putMany(cluster.url(0));
       if (format >= 14) {
         // The key is in the last range that an unfinished transaction had locked.

@@ -103,10 +103,10 @@ export async function keyspacesOf(url: string): Promise<object[]> {
     const etcd = etcdOf(url, status.name);
     const revisions: unknown[] = [];
     for (let revision = status.compactedRevision; revision <= status.revision; revision += 1) {
-      revisions.push((await etcd('kv/range', { ...ALL, revision })).kvs);
+      revisions.push((await etcd('kv/range', { ...ALL, revision })).kvs ?? null);
     }
     const leases: unknown[] = [];
-    for (const { ID } of (await etcd('lease/leases')).leases) {
+    for (const { ID } of (await etcd('lease/leases')).leases ?? []) {
       const { grantedTTL, keys } = await etcd('lease/timetolive', { ID, keys: true });
       leases.push({ ID, grantedTTL, keys });
     }

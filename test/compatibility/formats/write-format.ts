@@ -37,6 +37,7 @@ import {
   writeKeyspaces,
   writeTenant,
 } from './keyspace-content.ts';
+import { writeLineage } from './keyspace-lineage.ts';
 import { writeProtected } from './keyspace-users.ts';
 
 interface Spilled {
@@ -368,6 +369,7 @@ try {
   if (Number(format) >= 15) await checkTwoRanges(cluster.url(0));
   if (Number(format) >= 16) await writeTenant(cluster.url(0));
   if (Number(format) >= 17) await writeProtected(cluster.url(0));
+  if (Number(format) >= 18) await writeLineage(cluster.url(0), cluster.directory);
   const expected = [...(await contentOf(cluster.url(0)))];
   const shardIds = await settledShardIds(cluster.url(0));
   if (Number(format) >= 10) {
