@@ -40,7 +40,7 @@ const NODE_TEST = 'node --test --test-reporter=spec';
 /** From the time, so that no two runs share a seed. */
 const FRESH = '--from "$(date +%s)000" --jobs 2';
 const WORKLOADS = ADDITIONS.join(' ');
-const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8', '272e17ff'];
+const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8', '272e17ff', '208e9529'];
 /** Each group gets a new cluster. An interruption loses the work of one group. */
 const SCENARIOS_PER_STEP = 5;
 const SCENARIOS = DEFAULT.filter((name) => !CORE.includes(name));

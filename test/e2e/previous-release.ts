@@ -19,17 +19,19 @@ export interface Release {
 }
 
 /** The first release with an operator. */
-export const FIRST_RELEASE = releaseAt('eb52e34b6a12456be265a3c7f473d3790b999574', [
+export const FIRST_RELEASE = releaseAt('0.1.0', 'eb52e34b6a12456be265a3c7f473d3790b999574', [
   'from-first-release',
 ]);
 /** The last release that merged a pod template as src/operator/objects/legacy-merge.ts does. */
-export const LEGACY_MERGE_RELEASE = releaseAt('c3fd86d82db2f5761d99049a495b771ffd91612e', [
+export const LEGACY_MERGE_RELEASE = releaseAt('0.1.0', 'c3fd86d82db2f5761d99049a495b771ffd91612e', [
   'off-volume',
 ]);
-export const LAST_RELEASE = releaseAt('272e17ff44f1cad9b1f52e33f97e4fd8efb5ac4f', ['from-release']);
+export const LAST_RELEASE = releaseAt('0.2.0', '208e9529bc068b133a2c8b0ccc30445d835a3c2f', [
+  'from-release',
+]);
 
-function releaseAt(commit: string, scenarios: readonly ScenarioName[]): Release {
-  const image = { repository: 'localhost/matrixkv', version: `0.1.0-${commit.slice(0, 7)}` };
+function releaseAt(version: string, commit: string, scenarios: readonly ScenarioName[]): Release {
+  const image = { repository: 'localhost/matrixkv', version: `${version}-${commit.slice(0, 7)}` };
   return { commit, image, scenarios };
 }
 

@@ -6,8 +6,9 @@ import { test } from 'node:test';
 import { installChart } from '../chart.ts';
 import { allPods, changeCluster, untilTrue, untilWhole } from '../database.ts';
 import { underLoad } from '../load.ts';
+import { operatorPods } from '../operator-pods.ts';
 import { installRelease, LAST_RELEASE, needsHistory } from '../previous-release.ts';
-import { incarnationsOf, readRevisions, readSets, rollOut } from '../rollout.ts';
+import { incarnationsOf, readRevisions, rollOut } from '../rollout.ts';
 import { needsMachines, readSession } from '../session.ts';
 
 const MIGRATE_MS = 120_000;
@@ -24,21 +25,23 @@ test('operator and nodes are upgraded from the last release', {
   // The scenarios that follow need the current operator, even after a failure.
   context.after(() => installChart(image));
   const template = { spec: { topologySpreadConstraints } };
-  const setUp = () => installRelease(LAST_RELEASE, { template });
+  const setUp = () => installRelease(LAST_RELEASE, { template, whenDeleted: 'Delete' });
   // Applications keep their old client library during an upgrade.
   const load = { context, setUp, image: LAST_RELEASE.image };
   await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
     const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
+    const oldOperators = (await operatorPods()).map(({ metadata }) => metadata.name);
     await installChart(image);
-    // The last release did not write this annotation.
-    await untilTrue('the new operator has written the StatefulSets', {
+    await untilTrue('the old operator is gone', {
       withinMs: MIGRATE_MS,
       problem: async () =>
-        (await readSets())
-          .filter(({ metadata }) => !metadata.annotations?.['matrixkv.io/template-hash'])
+        (await operatorPods())
           .map(({ metadata }) => metadata.name)
+          .filter((name) => oldOperators.includes(name))
           .join(),
     });
+    // This changes no pod, and the cluster is whole only once the new operator has reconciled it.
+    await changeCluster({ persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } });
     await untilWhole(MIGRATE_MS);
     assert.deepEqual(await readRevisions(), revisions, 'The pod templates changed');
     assert.deepEqual(incarnationsOf(await allPods()), pods);
