@@ -11,15 +11,17 @@ import {
 import type { CommandContext } from '../command-context.ts';
 import {
   addLocation,
-  backupOption,
   keepOption,
   keyFileOption,
   optionsOf,
   resultFileOption,
+  scheduleOption,
 } from './storage-options.ts';
 
 /** The lowest `--rate`, which also rejects a number whose unit was forgotten. */
 const RATE_BYTES_MIN = 10_000;
+
+const OWNER = 'name the schedule, which prunes only its own backups (env: MKV_SCHEDULE)';
 
 export function addBackupCommands(program: Command, context: CommandContext): void {
   const backup = program
@@ -40,9 +42,8 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     )
     .option('--per-shard', 'pause no writes; each shard is then from its own moment')
     .option('--full', 'read every shard, and check and repair the stored chunks that are reused')
-    .addOption(
-      keepOption('after a success, prune all but this many backups of this cluster or keyspace'),
-    )
+    .addOption(keepOption('after a success, prune all but this many backups of this schedule'))
+    .addOption(scheduleOption(OWNER))
     .addOption(resultFileOption())
     .addHelpText('after', CREATE_HELP)
     .action(async (_location: string, _options: unknown, command: Command) => {
@@ -60,9 +61,8 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
         .argParser(parseInterval)
         .default(24 * 3_600_000, '24h'),
     )
-    .addOption(
-      keepOption('prune all but this many full backups of each keyspace, with their changes'),
-    )
+    .addOption(keepOption('prune what is older than this many times --full-every'))
+    .addOption(scheduleOption(OWNER))
     .addOption(rateOption('bytes that each full backup reads per second, or unlimited'))
     .addOption(
       new Option('--metrics-listen <host:port>', 'serve Prometheus metrics at /metrics').argParser(
@@ -82,10 +82,11 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       await runList(optionsOf(command), context);
     });
   addLocation(backup.command('verify'))
-    .description('download a backup and check all of its data')
-    .addOption(backupOption())
-    .addOption(new Option('--all', 'verify every backup').conflicts('backup'))
+    .description('download and check what restores need, for the cluster and every keyspace')
+    .addOption(new Option('--backup <name>', 'verify only this backup from `mkv backup list`'))
+    .addOption(new Option('--all', 'also verify the superseded backups').conflicts('backup'))
     .addOption(keyFileOption())
+    .addOption(resultFileOption())
     .addHelpText('after', VERIFY_HELP)
     .action(async (_location: string, _options: unknown, command: Command) => {
       const { runVerify } = await import('./run-verify.ts');
@@ -93,9 +94,8 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     });
   addLocation(backup.command('prune'))
     .description('delete old backups, and the data that only they use')
-    .addOption(
-      keepOption('number of backups to keep for each cluster or keyspace').makeOptionMandatory(),
-    )
+    .addOption(keepOption('number of backups to keep for each schedule').makeOptionMandatory())
+    .addOption(scheduleOption('prune only this schedule'))
     .addOption(
       new Option(
         '--grace <time>',
@@ -110,14 +110,15 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       await runPrune(optionsOf(command), context);
     });
   addLocation(backup.command('delete'))
-    .argument('<names...>', 'names from `mkv backup list`')
-    .description('delete the named backups, and the data that only they use')
+    .argument('[names...]', 'names from `mkv backup list`')
+    .description('delete the named backups or those of a keyspace, and the data that only they use')
+    .option('--keyspace <name>', 'delete all backups and changes of this keyspace')
     .option('--dry-run', 'show what would be deleted')
     .addOption(keyFileOption())
     .addHelpText('after', DELETE_HELP)
     .action(async (_location: string, names: string[], _options: unknown, command: Command) => {
-      const { runPrune } = await import('./run-prune.ts');
-      await runPrune({ ...optionsOf(command), names }, context);
+      const { runDelete } = await import('./run-prune.ts');
+      await runDelete({ ...optionsOf(command), names }, context);
     });
 }
 
@@ -139,6 +140,8 @@ run reuses its chunks. With authentication, it needs the permission admin.
 
 With --keyspace, the backup holds nothing else, no write waits, and the permission for that keyspace
 is enough.
+
+Without --schedule, runs with the same --keep count as one schedule.
 
 If a keyspace cannot be read, the backup holds everything else, and the exit code is 11.
 
@@ -167,8 +170,9 @@ Examples:
   mkv backup list s3://backups/prod -o json`;
 
 const VERIFY_HELP = `
-It checks the hash of every chunk, the order of the keys and their number, without a cluster.
-After a backup of single keyspaces, it also checks their changes up to the next backup.
+It checks the hash of every chunk, the order of the keys and their number, without a cluster. It
+covers each schedule's newest backup of the cluster and of every keyspace, and all full backups and
+changes of a continuous backup.
 
 Exit codes: 0 intact, 1 no such backup, 5 corrupt or incomplete.
 
@@ -179,8 +183,8 @@ Examples:
 const PRUNE_HELP = `
 Backups share chunks, so never delete files or objects yourself. A chunk is deleted when no backup
 uses it. Nothing is deleted while a backup runs, and a backup stays while it is verified or restored.
-A cluster that was created again under the same id counts as another cluster. It also works on a
-full disk. An encrypted location needs its key.
+Each schedule, cluster and keyspace counts separately, and a continuous backup keeps --keep times its
+--full-every. It also works on a full disk. An encrypted location needs its key.
 
 Examples:
   mkv backup prune /var/backups/matrixkv --keep 14 --dry-run
@@ -190,8 +194,12 @@ const DELETE_HELP = `
 Use it for backups that a prune keeps, such as the last ones of a cluster that no longer exists, or
 one that is corrupt. It fails while a backup runs, or while a named one is verified or restored.
 
+--keyspace erases a tenant that has left. It names the backups that stay because they hold other
+data too, and then exits with 11.
+
 Examples:
-  mkv backup delete /var/backups/matrixkv 20261226T225828.445Z-e4f08dfa`;
+  mkv backup delete /var/backups/matrixkv 20261226T225828.445Z-e4f08dfa
+  mkv backup delete s3://backups/prod --keyspace tenant-a --key-file backup.key`;
 
 function keyspacesOption(description: string): Option {
   return new Option('--keyspace <name>', `${description} (repeatable)`).argParser(

@@ -76,6 +76,8 @@ unless you pass --overwrite, and no key is deleted. It needs write on the prefix
 With --keyspace, the cluster keeps serving, and must have no keyspace of that name unless you pass
 --replace. The old content then serves until the restore is complete. It needs admin.
 
+Without --backup, --at or --at-revision, keyspaces get all changes that the location has saved.
+
 --at and --at-revision need the changes that \`mkv backup follow\` saves. --at includes no change after
 the time, and may lack the last ones before it. \`mkv backup list\` shows the covered periods.
 

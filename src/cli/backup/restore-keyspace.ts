@@ -77,14 +77,14 @@ async function restore(options: KeyspaceOptions, context: CommandContext): Promi
     }).catch((error: unknown) => {
       // The message of a BackupError already says how to go on.
       if (begun === undefined || error instanceof BackupError) throw error;
-      throw afterChanges(toCliError(error, session.signal), resumeAdvice(begun));
+      throw afterChanges(toCliError(error, session.signal), resumeAdvice(begun, options));
     });
   });
   if (options.dryRun !== true) {
     const { service, limit } = await keyspacesOf(options, context);
     await warnAfterImport(service.status(as, limit()), context.terminal);
   }
-  const { backup, ...figures } = result;
+  const { backup, hasChanges, ...figures } = result;
   const at = result.at === undefined ? undefined : formatTime(result.at);
   if (options.output === 'json') {
     printJson(context.terminal, {
@@ -97,7 +97,7 @@ async function restore(options: KeyspaceOptions, context: CommandContext): Promi
     const restored = options.dryRun === true ? 'Would restore' : 'Restored';
     const verb = result.outcome === 'already-restored' ? 'Already restored' : restored;
     const subject = `keyspace ${keyspace}${as === keyspace ? '' : ` as ${as}`}${result.isReplacement ? ' in place' : ''}`;
-    const changes = momentOf(options) === undefined ? '' : ' and its changes';
+    const changes = hasChanges ? ' and its changes' : '';
     const content = describeKeyspace(result.keyspace);
     context.terminal.out(
       `${verb} ${subject} from backup ${backup.name}${changes}: ${content}${at === undefined ? '' : `, as of ${at}`}\n`,
@@ -111,8 +111,12 @@ function momentOf({ at, atRevision }: KeyspaceOptions): WantedMoment | undefined
   return typeof at === 'number' ? { at } : at;
 }
 
-function resumeAdvice({ backup, revision, isReplacement }: Import): string {
-  const flags = `--backup ${backup.name}${revision === undefined ? '' : ` --at-revision ${revision}`}`;
+function resumeAdvice(
+  { backup, revision, isReplacement }: Import,
+  { at }: KeyspaceOptions,
+): string {
+  const isPinned = revision === undefined || typeof at === 'number';
+  const flags = `--backup ${backup.name}${isPinned ? '' : ` --at-revision ${revision}`}`;
   const state = isReplacement
     ? ', and the keyspace serves its old content until the last step'
     : '';

@@ -21,20 +21,12 @@ export interface CommandResult {
   readonly keyspace?: { readonly revision: number; readonly keys: number };
 }
 
+/** Writes the summary of a backup or a restore. */
 export async function withResultFile<Result extends CommandResult>(
   path: string | undefined,
   work: () => Promise<Result>,
 ): Promise<Result> {
-  // Truncate first, to detect a wrong path early and to leave no stale result after a kill.
-  await write(path, '');
-  let result: Result;
-  try {
-    result = await work();
-  } catch (error) {
-    // The command's own failure is the one to report.
-    await write(path, formatError(CliError.from(error))).catch(() => {});
-    throw error;
-  }
+  const result = await reportingFailure(path, work);
   const { name, backupId, takenAt, keys, sizeBytes, missingKeyspaces: names } = result.backup;
   const { uploadedBytes, pauseMs, outcome, keyspace } = result;
   const summary = { name, backupId, takenAt: takenAt && formatTime(takenAt), keys, sizeBytes };
@@ -45,15 +37,37 @@ export async function withResultFile<Result extends CommandResult>(
   };
   const restored = keyspace && { revision: keyspace.revision, restoredKeys: keyspace.keys };
   const json = { ...summary, uploadedBytes, pauseMs, outcome, ...restored, ...missing };
-  await write(path, `${JSON.stringify(json)}\n`);
+  await writeResult(path, json);
   return result;
 }
 
-function formatError({ message, code }: CliError): string {
-  for (let error = message; ; error = `${error.slice(0, error.length * 0.9).toWellFormed()}…`) {
-    const line = `${JSON.stringify({ error, code })}\n`;
-    if (Buffer.byteLength(line) <= RESULT_BYTES_MAX) return line;
+/** The caller writes the result of a success. */
+export async function reportingFailure<Result>(
+  path: string | undefined,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  // Truncate first, to detect a wrong path early and to leave no stale result after a kill.
+  await write(path, '');
+  try {
+    return await work();
+  } catch (thrown) {
+    const { message: error, code } = CliError.from(thrown);
+    // The command's own failure is the one to report.
+    await writeResult(path, { error, code }).catch(() => {});
+    throw thrown;
   }
+}
+
+/** Shortens `error` until the line fits. */
+export function writeResult(
+  path: string | undefined,
+  json: { readonly error?: string | undefined; readonly [field: string]: unknown },
+): Promise<void> {
+  const { error = '' } = json;
+  const line = `${JSON.stringify(json)}\n`;
+  if (Buffer.byteLength(line) <= RESULT_BYTES_MAX || error.length <= 1) return write(path, line);
+  const shorter = error.slice(0, error.length * 0.9 - 1).toWellFormed();
+  return writeResult(path, { ...json, error: `${shorter}…` });
 }
 
 async function write(path: string | undefined, text: string): Promise<void> {

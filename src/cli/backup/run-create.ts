@@ -1,10 +1,11 @@
 // Runs `mkv backup create`.
 
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
-import type { BackupResult } from '../../lib/backup/create/backup-steps.ts';
+import type { BackupOptions, BackupResult } from '../../lib/backup/create/backup-steps.ts';
 import { createBackup } from '../../lib/backup/create/create-backup.ts';
 import { createKeyspaceBackup } from '../../lib/backup/create/create-keyspace-backup.ts';
 import { type PruneResult, pruneBackups } from '../../lib/backup/prune-backups.ts';
+import { defaultScheduleOf } from '../../lib/backup/retention/keep-newest.ts';
 import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
@@ -14,7 +15,7 @@ import { httpChangeService } from './http-changes.ts';
 import { httpSnapshotService } from './http-snapshots.ts';
 import { withResultFile } from './result-file.ts';
 import { printPruned, pruneToJson } from './run-prune.ts';
-import type { StorageOptions } from './storage-options.ts';
+import { type StorageOptions, scheduleOf } from './storage-options.ts';
 import { type StorageSession, toCliError, withStorage } from './storage-session.ts';
 import { backupToJson, describeContent, describeMissing } from './summaries.ts';
 
@@ -27,6 +28,7 @@ interface CreateOptions extends StorageOptions {
   readonly perShard?: boolean;
   readonly full?: boolean;
   readonly keep?: number;
+  readonly schedule?: string;
   readonly resultFile?: string;
 }
 
@@ -34,18 +36,23 @@ type Created = BackupResult & { readonly pauseMs: number };
 
 export async function runCreate(options: CreateOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
+  const { keep } = options;
   const { backup } = await withResultFile(options.resultFile, async () => {
+    const schedule =
+      scheduleOf(options, context) ?? (keep === undefined ? undefined : defaultScheduleOf(keep));
     const target = await endpointsOf(options, context);
     const invocation = { options, context, label: 'Backing up', creates: true };
     return await withStorage(invocation, async (session) => {
-      const created = await create(session, { options, target }).catch((error: unknown) => {
-        if (session.signal.aborted) throw new CliError('failed', INTERRUPTED, 'CANCELLED');
-        const { code, message } = CliError.from(error);
-        throw code === 'DISK_FULL' ? new CliError('failed', `${message}. ${FULL}`, code) : error;
-      });
+      const created = await create({ ...session, schedule }, { options, target }).catch(
+        (error: unknown) => {
+          if (session.signal.aborted) throw new CliError('failed', INTERRUPTED, 'CANCELLED');
+          const { code, message } = CliError.from(error);
+          throw code === 'DISK_FULL' ? new CliError('failed', `${message}. ${FULL}`, code) : error;
+        },
+      );
       session.progress.stop();
       const { backup, ...figures } = created;
-      const pruned = await prune(session, { keep: options.keep, name: backup.name });
+      const pruned = await prune(session, { keep, backup });
       if (options.output === 'json') {
         const json = { ...backupToJson(backup), ...figures, pruned: pruned && pruneToJson(pruned) };
         printJson(terminal, json);
@@ -63,7 +70,7 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
 }
 
 async function create(
-  session: StorageSession,
+  session: StorageSession & Pick<BackupOptions, 'schedule'>,
   { options, target }: { readonly options: CreateOptions; readonly target: Target },
 ): Promise<Created> {
   const shared = {
@@ -93,11 +100,12 @@ const FULL =
 
 async function prune(
   session: StorageSession,
-  { keep, name }: { readonly keep: number | undefined; readonly name: string },
+  { keep, backup }: { readonly keep: number | undefined } & Pick<BackupResult, 'backup'>,
 ): Promise<PruneResult | undefined> {
+  const { name, schedule } = backup;
   if (keep === undefined) return undefined;
   try {
-    return await pruneBackups({ ...session, keep, created: [name] });
+    return await pruneBackups({ ...session, keep, schedule, created: [name] });
   } catch (error) {
     const reason = toCliError(error, session.signal).message;
     const text = `Backup ${name} is complete, but pruning failed: ${reason}`;

@@ -9,7 +9,7 @@ import { type CommandContext, endpointsOf } from '../command-context.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 import { serveMetrics } from './follow-metrics.ts';
 import { httpChangeService } from './http-changes.ts';
-import type { StorageOptions } from './storage-options.ts';
+import { type StorageOptions, scheduleOf } from './storage-options.ts';
 import { withStorage } from './storage-session.ts';
 
 interface FollowOptions extends StorageOptions {
@@ -17,6 +17,7 @@ interface FollowOptions extends StorageOptions {
   /** Milliseconds. */
   readonly fullEvery: number;
   readonly keep?: number;
+  readonly schedule?: string;
   /** Bytes per second. */
   readonly rate: number;
   readonly metricsListen?: HostPort;
@@ -40,10 +41,16 @@ export async function runFollow(options: FollowOptions, context: CommandContext)
       only,
       fullEveryMs: options.fullEvery,
       keep: options.keep,
+      schedule: scheduleOf(options, context),
       bytesPerSecondMax: options.rate,
     });
     const { metricsListen: address } = options;
-    using _metrics = address && (await serveMetrics(address, () => backup.lagsMs()));
+    using _metrics =
+      address &&
+      (await serveMetrics(
+        address,
+        () => new Map(Array.from(backup.coverage(), ([name, { lagMs }]) => [name, lagMs])),
+      ));
     await backup.run();
     log('Stopped');
   });

@@ -1,6 +1,7 @@
 // Runs `mkv backup list`.
 
-import { basesOf, findPeriods } from '../../lib/backup/continuous/periods.ts';
+import { findPeriods } from '../../lib/backup/continuous/periods.ts';
+import { basesOf } from '../../lib/backup/format/base.ts';
 import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
 import { chosenKeyspaces } from '../../lib/backup/format/manifest-scope.ts';
 import { listBackups } from '../../lib/backup/list-backups.ts';
@@ -75,20 +76,23 @@ function periodsToTable(periods: readonly ListedPeriod[]): string {
   return formatTable(['KEYSPACE', 'COVERED FROM', 'TO', 'REVISIONS', 'GAP BEFORE'], rows);
 }
 
-/** The instance is shown only where the cluster id does not identify the cluster. */
+/** The instance and the schedule are shown only where they tell backups apart. */
 function toTable(backups: readonly BackupSummary[]): string {
   const ids = new Set(backups.map(({ clusterId }) => clusterId));
   const hasInstances = newestOfEachInstance(backups).length !== ids.size;
   const hasKeyspaces = backups.some((one) => (one.keyspaces ?? one.missingKeyspaces) !== undefined);
+  const hasSchedules = new Set(backups.map(({ schedule }) => schedule)).size > 1;
   const heads = [
     ...HEADS,
     ...(hasKeyspaces ? ['KEYSPACES'] : []),
     ...(hasInstances ? ['INSTANCE'] : []),
+    ...(hasSchedules ? ['SCHEDULE'] : []),
   ];
   const rows = backups.map((backup) => [
     ...toRow(backup),
     ...(hasKeyspaces ? [describeKeyspaces(backup)] : []),
     ...(hasInstances ? [backup.instanceId ?? 'unknown'] : []),
+    ...(hasSchedules ? [backup.schedule ?? '-'] : []),
   ]);
   return formatTable(heads, rows);
 }

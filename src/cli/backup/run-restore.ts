@@ -80,10 +80,12 @@ async function restoreCluster(
     const verb = result.outcome === 'already-restored' ? 'Already restored' : restored;
     context.terminal.out(`${verb} backup ${backup.name}: ${describeContent(backup)}\n`);
   }
-  const missing = describeMissing(backup);
-  if (missing !== undefined) {
+  const lacked = backup.missingKeyspaces?.filter(
+    (name) => !result.updatedKeyspaces?.includes(name),
+  );
+  if (lacked?.length) {
     context.terminal.note(
-      `Warning: the backup lacks ${missing}, which could not be read. \`mkv restore ${options.location} --keyspace NAME\` restores a keyspace from the newest backup that has it`,
+      `Warning: the backup lacks ${describeMissing({ missingKeyspaces: lacked })}, which could not be read. \`mkv restore ${options.location} --keyspace NAME\` restores a keyspace from the newest backup that has it`,
     );
   }
   return result;

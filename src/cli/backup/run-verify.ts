@@ -1,36 +1,41 @@
 // Runs `mkv backup verify`.
 
-import { BackupError } from '../../lib/backup/backup-error.ts';
-import { manifestObject } from '../../lib/backup/format/object-names.ts';
-import { listBackups } from '../../lib/backup/list-backups.ts';
-import type { UnreadableBackup } from '../../lib/backup/location/manifests.ts';
-import { type VerifiedBackup, verifyBackup } from '../../lib/backup/verify-backup.ts';
+import { verifyBackup } from '../../lib/backup/verify-backup.ts';
+import { type Findings, verifyLocation } from '../../lib/backup/verify-location.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
+import { reportingFailure, writeResult } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
-import { type StorageSession, withStorage } from './storage-session.ts';
+import { withStorage } from './storage-session.ts';
 import { backupToJson, describeContent, describeKeyspace, unreadableToJson } from './summaries.ts';
+
+const DAMAGED_NAMES_MAX = 10;
 
 interface VerifyOptions extends StorageOptions {
   readonly backup?: string;
   readonly all?: boolean;
-}
-
-interface Findings {
-  readonly intact: readonly VerifiedBackup[];
-  readonly failed: readonly UnreadableBackup[];
+  readonly resultFile?: string;
 }
 
 export async function runVerify(options: VerifyOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
-  const { intact, failed } = await withStorage<Findings>(
-    { options, context, label: 'Verifying' },
-    async (session) =>
-      options.all === true
-        ? await verifyAll(session)
+  const { intact, failed } = await reportingFailure(options.resultFile, () =>
+    withStorage<Findings>({ options, context, label: 'Verifying' }, async (session) =>
+      options.backup === undefined
+        ? await verifyLocation({ ...session, isAll: options.all === true })
         : { intact: [await verifyBackup({ ...session, name: options.backup })], failed: [] },
+    ),
   );
+  const damaged = new Set(failed.flatMap(({ keyspaces = [] }) => keyspaces));
+  const checked = intact.flatMap(({ keyspaceContents = [] }) => keyspaceContents);
+  await writeResult(options.resultFile, {
+    verified: intact.length + failed.length,
+    keyspaces: new Set([...damaged, ...checked.map(({ name }) => name)]).size,
+    damaged: failed.length,
+    damagedKeyspaces: [...damaged].slice(0, DAMAGED_NAMES_MAX),
+    error: failed[0]?.error.text,
+  });
   if (options.output === 'json') {
     printJson(terminal, { intact: intact.map(backupToJson), failed: failed.map(unreadableToJson) });
   } else {
@@ -47,37 +52,6 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
   }
   if (failed.length === 0) return;
   const total = counted(intact.length + failed.length, 'backup');
-  throw new CliError('failed', `${failed.length} of ${total} cannot be restored`, 'BACKUP_CORRUPT');
-}
-
-/** Continues after a bad backup, because the user needs to know which ones are good. */
-async function verifyAll(session: StorageSession): Promise<Findings> {
-  const { backups, unreadable } = await listBackups(session);
-  if (backups.length + unreadable.length === 0) {
-    throw new CliError('notFound', `There is no backup in ${session.store.location}`);
-  }
-  const intact: VerifiedBackup[] = [];
-  const failed: UnreadableBackup[] = [...unreadable];
-  const total = backups.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-  let before = 0;
-  for (const { name, sizeBytes } of backups) {
-    const onProgress: StorageSession['onProgress'] = (event) => {
-      if (event.type === 'notice') session.progress.note(event.message);
-      else session.progress.update({ done: before + event.doneBytes, total, detail: name });
-    };
-    try {
-      intact.push(await verifyBackup({ ...session, name, onProgress }));
-    } catch (error) {
-      const isDamage =
-        error instanceof BackupError && ['corrupt', 'missing'].includes(error.reason);
-      if (!isDamage) throw error;
-      const isPruned = error.reason === 'missing' && error.object === manifestObject(name);
-      if (isPruned) session.progress.note(`Skipping backup ${name}, which was deleted meanwhile`);
-      else failed.push({ name, error });
-    }
-    before += sizeBytes;
-  }
-  if (intact.length + failed.length > 0) return { intact, failed };
-  // Every listed backup was pruned meanwhile, in favor of a newer one, so list again.
-  return await verifyAll(session);
+  const text = `${failed.length} of ${total} cannot be restored. ${failed[0]?.error.text}`;
+  throw new CliError('failed', text, 'BACKUP_CORRUPT');
 }

@@ -1,7 +1,11 @@
 // The argument and the options that the backup commands and `mkv restore` share.
 
-import { type Command, Option } from 'commander';
-import { type GlobalOptions, parseInteger } from '../command-context.ts';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { isScheduleName } from '../../lib/backup/format/manifest-owner.ts';
+import { type CommandContext, type GlobalOptions, parseInteger } from '../command-context.ts';
+import { usageError } from '../exit-codes.ts';
+
+const SCHEDULE_RULE = 'Use 1 to 253 printable ASCII characters, such as nightly';
 
 export interface StorageOptions extends GlobalOptions {
   readonly location: string;
@@ -32,6 +36,25 @@ export function keepOption(description: string): Option {
   return new Option('--keep <n>', description).argParser(parseInteger({ min: 1, max: 100_000 }));
 }
 
+export function scheduleOption(description: string): Option {
+  return new Option('--schedule <name>', description).argParser(parseSchedule);
+}
+
+/** The operator sets the variable, which the `mkv` of an older image ignores. */
+export function scheduleOf(
+  { schedule }: { readonly schedule?: string },
+  { environment }: CommandContext,
+): string | undefined {
+  const variable = environment['MKV_SCHEDULE'] || undefined;
+  if (variable === undefined || isScheduleName(variable)) return schedule ?? variable;
+  throw usageError(`MKV_SCHEDULE is invalid. ${SCHEDULE_RULE}`);
+}
+
 export function resultFileOption(): Option {
   return new Option('--result-file <file>', 'write a JSON summary or the error to this file');
+}
+
+function parseSchedule(text: string): string {
+  if (isScheduleName(text)) return text;
+  throw new InvalidArgumentError(`${SCHEDULE_RULE}.`);
 }

@@ -6,7 +6,7 @@ import { counted } from '../kernel/quantity.ts';
 import { asResult, BackupError } from './backup-error.ts';
 import { type BackupContext, notify } from './context.ts';
 import type { BackupSummary } from './format/manifest.ts';
-import { listBackups } from './list-backups.ts';
+import { type BackupList, listBackups } from './list-backups.ts';
 import { readManifest } from './location/manifests.ts';
 import {
   hasSeveralClusters,
@@ -18,16 +18,18 @@ import {
 export interface Wanted {
   /** The keyspace that the backup must hold. If absent, the backup must be of a whole cluster. */
   readonly keyspace?: string;
+  /** The backups of the location, if the caller has just listed them. */
+  readonly listing?: BackupList;
   /** Called only if several clusters have backups. */
   readonly preferredClusterId?: (() => Promise<string | undefined>) | undefined;
 }
 
 export async function defaultBackupName(
   context: BackupContext,
-  { keyspace, preferredClusterId }: Wanted = {},
+  { keyspace, listing, preferredClusterId }: Wanted = {},
 ): Promise<string> {
   const { location } = context.store;
-  const { backups, unreadable } = await listBackups(context);
+  const { backups, unreadable } = listing ?? (await listBackups(context));
   const newest =
     keyspace === undefined
       ? newestOfEachInstance(backups.filter(({ onlyKeyspaces }) => onlyKeyspaces === undefined))
@@ -65,7 +67,7 @@ export async function defaultBackupName(
       candidates.some((one) => mayBeSameCluster(one, backup)),
   );
   if (keyspace === undefined && newer !== undefined) {
-    const text = `Taking backup ${name}, because the newer ${newer.name} lacks the native keys. Restore its keyspaces with --keyspace NAME --replace`;
+    const text = `Taking backup ${name}, because the newer ${newer.name} lacks the native keys`;
     notify(context, text);
   }
   return name;

@@ -2,9 +2,10 @@
 
 import { asResult, BackupError } from './backup-error.ts';
 import type { BackupSummary } from './format/manifest.ts';
-import { listBackupNames, readSummary, type UnreadableBackup } from './location/manifests.ts';
+import { listManifests, readSummary, type UnreadableBackup } from './location/manifests.ts';
 import type { Storage } from './location/objects.ts';
 import { cancellable } from './tasks/cancellation.ts';
+import { readAhead } from './tasks/read-ahead.ts';
 
 export interface BackupList {
   /** Oldest first. */
@@ -21,8 +22,11 @@ export function listBackups(
   return cancellable(storage.signal, async () => {
     const backups: BackupSummary[] = [];
     const unreadable: UnreadableBackup[] = [];
-    for (const name of await listBackupNames(storage)) {
-      const result = byName.get(name) ?? (await readSummary(storage, name).catch(asResult));
+    const results = readAhead(
+      await listManifests(storage),
+      async ({ name }) => byName.get(name) ?? (await readSummary(storage, name).catch(asResult)),
+    );
+    for await (const [{ name }, result] of results) {
       if (!(result instanceof BackupError)) backups.push(result);
       // A missing manifest was pruned after the listing.
       else if (result.reason !== 'missing') unreadable.push({ name, error: result });

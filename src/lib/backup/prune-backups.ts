@@ -3,13 +3,13 @@
 
 import { invalid, MatrixError } from '../kernel/errors.ts';
 import type { BackupContext } from './context.ts';
-import { obsoleteSegments } from './continuous/obsolete-segments.ts';
-import { CHUNKS, chunkIdOf, MANIFESTS, manifestObject } from './format/object-names.ts';
+import { CHANGES, CHUNKS, chunkIdOf, MANIFESTS, manifestObject } from './format/object-names.ts';
 import { sizeOf } from './location/chunks.ts';
 import { LOCK_EXPIRY_MS, type LockSurvey } from './location/lock.ts';
 import { listBackupNames, type UnreadableBackup } from './location/manifests.ts';
 import { Deleter } from './retention/deleter.ts';
 import { findGarbage } from './retention/find-garbage.ts';
+import { listTimelines, pruneChanges } from './retention/prune-changes.ts';
 import {
   type DeleteNamed,
   describeReaderLock,
@@ -38,6 +38,8 @@ export interface PruneResult extends Pick<Selection, 'kept' | 'deleted' | 'unrea
   readonly chunksKeptBecause: string | undefined;
 }
 
+type LockedResult = PruneResult & Pick<LockSurvey, 'now'>;
+
 interface Locked extends LockSurvey {
   readonly deleter: Deleter;
 }
@@ -49,23 +51,39 @@ export function pruneBackups(options: PruneOptions): Promise<PruneResult> {
       const nothing = { kept: [], deleted: [], unreadable: [], deletedChunks: 0, freedBytes: 0 };
       return { ...nothing, chunksKeptBecause: undefined };
     }
-    const deleter = new Deleter(options);
-    if (options.isDryRun === true) {
-      const survey = await deleter.lock.survey(options.clock.wallNow());
-      return prune(options, { ...survey, conflict: undefined, deleter });
-    }
-    try {
-      const survey = await deleter.acquire();
-      // The backup need not wait for a prune that deletes nothing.
-      if (survey.conflict !== undefined) await deleter.lock.release();
-      return await prune(options, { ...survey, deleter });
-    } finally {
-      await deleter.lock.release();
-    }
+    const timelines = await listTimelines(options);
+    const { now, ...result } = await pruneUnderLock(options);
+    if (result.chunksKeptBecause !== undefined) return result;
+    const isDryRun = options.isDryRun === true;
+    const { segments, sizeBytes } = await pruneChanges(options, {
+      timelines,
+      kept: result.kept,
+      now,
+      isDryRun,
+    });
+    const freedBytes = result.freedBytes + sizeBytes;
+    return { ...result, ...(segments > 0 && { deletedSegments: segments }), freedBytes };
   });
 }
 
-async function prune(options: PruneOptions, locked: Locked): Promise<PruneResult> {
+/** Backups wait for this part. */
+async function pruneUnderLock(options: PruneOptions): Promise<LockedResult> {
+  const deleter = new Deleter(options);
+  if (options.isDryRun === true) {
+    const survey = await deleter.lock.survey(options.clock.wallNow());
+    return prune(options, { ...survey, conflict: undefined, deleter });
+  }
+  try {
+    const survey = await deleter.acquire();
+    // The backup need not wait for a prune that deletes nothing.
+    if (survey.conflict !== undefined) await deleter.lock.release();
+    return await prune(options, { ...survey, deleter });
+  } finally {
+    await deleter.lock.release();
+  }
+}
+
+async function prune(options: PruneOptions, locked: Locked): Promise<LockedResult> {
   const { now, conflict, deleter } = locked;
   if ('names' in options) checkUnused(options, locked);
   const { graceMs = deleter.isFull ? 0 : GRACE_MS } = options;
@@ -87,16 +105,8 @@ async function prune(options: PruneOptions, locked: Locked): Promise<PruneResult
     await deleter.delete(namesOf(garbage), known);
   }
   const deletedChunks = garbage.filter(({ name }) => chunkIdOf(name) !== undefined).length;
-  let [deletedSegments, freedBytes] = [0, sizeOf(garbage)];
-  if (chunksKeptBecause === undefined) {
-    for await (const segments of obsoleteSegments(options, { kept, now })) {
-      if (options.isDryRun !== true) await deleter.delete(namesOf(segments), known);
-      deletedSegments += segments.length;
-      freedBytes += sizeOf(segments);
-    }
-  }
-  const counts = { deletedChunks, ...(deletedSegments > 0 && { deletedSegments }), freedBytes };
-  return { kept, deleted, unreadable, ...counts, chunksKeptBecause };
+  const freedBytes = sizeOf(garbage);
+  return { kept, deleted, unreadable, deletedChunks, freedBytes, chunksKeptBecause, now };
 }
 
 async function checkRetention(options: PruneOptions): Promise<void> {
@@ -107,14 +117,15 @@ async function checkRetention(options: PruneOptions): Promise<void> {
     const text = `${options.store.location} has no backup ${JSON.stringify(missing)}: see \`mkv backup list\``;
     throw new MatrixError('NOT_FOUND', text);
   }
+  if ('expired' in options) return;
   const { keep } = options;
   if (Number.isSafeInteger(keep) && keep >= 1) return;
   throw invalid(`Cannot keep ${keep} backups: keep at least 1`);
 }
 
-/** Whether any manifest or chunk exists. Writing a lock would create a mistyped location. */
+/** Whether it holds anything of a backup. Writing a lock would create a mistyped location. */
 async function isLocation({ store, signal }: BackupContext): Promise<boolean> {
-  for (const prefix of [MANIFESTS, CHUNKS]) {
+  for (const prefix of [MANIFESTS, CHUNKS, CHANGES]) {
     for await (const _ of store.list(prefix, signal)) return true;
   }
   return false;

@@ -28,7 +28,13 @@ test('the stored backups of format 5 have their changes, and name what is missin
   const moment = await findMoment(context, { keyspace: 'tenant', moment: { revision: 3 } });
   const { keyspaces } = await openBackup({ ...context, name: moment.base.backup.name });
   const base = must(keyspaces[0], 'The backup has a keyspace');
-  const replay = new Replay({ ...context, ...moment, base, advance() {} });
+  const replay = new Replay({
+    ...context,
+    ...moment,
+    base,
+    ends: [moment.lineage, moment.lineage],
+    advance() {},
+  });
   const keys = (await collect(replay.batches())).flat();
   assert.deepEqual(
     keys.map(({ key, lease }) => `${toMapKey(key)} ${lease}`),

@@ -18,7 +18,7 @@ import {
   decodeSummary,
   encodeManifest,
 } from '../../../src/lib/backup/format/manifest.ts';
-import { segmentObject } from '../../../src/lib/backup/format/object-names.ts';
+import { newSegmentObject } from '../../../src/lib/backup/format/object-names.ts';
 import { decodeSegment, encodeSegment } from '../../../src/lib/backup/format/segment.ts';
 import { checksumFrame, compress } from '../../../src/lib/backup/format/zstd.ts';
 import { concatBytes, EMPTY, utf8, view } from '../../../src/lib/kernel/bytes.ts';
@@ -30,15 +30,14 @@ const random = new SeededRandom(1);
 const KEY_FILE = utf8(`${'0f'.repeat(32)}\n`);
 const KEY = parseBackupKey(KEY_FILE);
 const NAME = '20270101T000000.000Z-0a1b2c3d';
-const SEGMENT = {
-  name: 'k',
-  historyId: '0'.repeat(16),
+const SPAN = {
   from: { revision: 5, subRevision: 0 },
   to: { revision: 6, subRevision: 0 },
   firstAt: 9,
   lastAt: 9,
-  id: '0a1b2c3d',
 };
+const TIMELINE = { name: 'k', timelineId: '0'.repeat(16) };
+const SEGMENT = { ...SPAN, object: newSegmentObject(TIMELINE, SPAN, random), format: 7 } as const;
 const CHANGE = {
   key: utf8('a'),
   value: EMPTY,
@@ -140,8 +139,11 @@ export const BACKUPS: readonly Target[] = [
 ];
 
 function segmentOf(page: Uint8Array): Uint8Array {
-  const segment = { isFirst: true, marks: [{ revision: 5, at: 9 }], leases: [], pages: [page] };
-  return encodeSegment(segment, { object: segmentObject(SEGMENT), key: undefined, random });
+  const id = '0123456789abcdef';
+  const progress = { followedMs: 1, gaplessFrom: 9, epochs: [{ id, revision: 2 }] };
+  const marks = [{ revision: 5, at: 9, configTag: id }];
+  const segment = { ...progress, marks, leases: [], pages: [page] };
+  return encodeSegment(segment, { object: SEGMENT.object, key: undefined, random });
 }
 
 function manifestWith(key: BackupKey | undefined): Uint8Array {

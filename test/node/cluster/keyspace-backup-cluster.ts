@@ -19,7 +19,7 @@ import {
   type KeyspaceRestoreOptions,
   restoreKeyspace,
 } from '../../../src/lib/backup/restore/restore-keyspace.ts';
-import type { KeepNewest } from '../../../src/lib/backup/retention/select-backups.ts';
+import type { KeepNewest } from '../../../src/lib/backup/retention/keep-newest.ts';
 import { KEY } from '../../../src/lib/backup/testing/backup-world.ts';
 import type { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { EMPTY, toHex } from '../../../src/lib/kernel/bytes.ts';

@@ -9,8 +9,9 @@ import {
   type FollowOptions,
 } from '../../../src/lib/backup/continuous/continuous-backup.ts';
 import type { WantedMoment } from '../../../src/lib/backup/continuous/find-moment.ts';
-import { basesOf, findPeriods } from '../../../src/lib/backup/continuous/periods.ts';
-import { segmentObject } from '../../../src/lib/backup/format/object-names.ts';
+import { findPeriods } from '../../../src/lib/backup/continuous/periods.ts';
+import { basesOf } from '../../../src/lib/backup/format/base.ts';
+import { segmentNameOf } from '../../../src/lib/backup/format/object-names.ts';
 import { listBackups } from '../../../src/lib/backup/list-backups.ts';
 import { pruneBackups } from '../../../src/lib/backup/prune-backups.ts';
 import {
@@ -61,7 +62,7 @@ async function follow(t: TestContext, options: Partial<FollowOptions> = {}) {
   };
   t.after(stop);
   await cluster.run(2500);
-  return { stop, lagMs: (name = 'k') => backup.lagsMs().get(name) };
+  return { stop, lagMs: (name = 'k') => backup.coverage().get(name)?.lagMs };
 }
 
 async function periods(keyspace = 'k') {
@@ -83,7 +84,7 @@ async function pairsAt(moment: WantedMoment, options: Partial<KeyspaceRestoreOpt
 }
 
 const segmentNames = (): string[] =>
-  [...store.objects.keys()].filter((name) => name.startsWith('changes/'));
+  [...store.objects.keys()].filter((name) => segmentNameOf(name));
 const putOf = (key: string, value = '', lease = 0n) => ({
   request: { case: 'requestPut', value: { key: utf8(key), value: utf8(value), lease } } as const,
 });
@@ -187,7 +188,7 @@ test('a revision of several pages and segments is restored entirely or not at al
   assert.deepEqual(await pairsAt('latest'), []);
   const last = segmentNames()
     .sort()
-    .findLast((name) => /\.[1-9]\d+-\d+\.0-/.test(name));
+    .findLast((name) => /\.0-\d+-\d+\.[1-9]/.test(name));
   store.objects.delete(must(last, 'A segment must start within the revision'));
   assert.equal((await pairsAt('latest')).length, 2501);
   await assert.rejects(pairsAt({ revision: before + 1 }), { code: 'NOT_FOUND' });
@@ -294,7 +295,7 @@ test('a prune deletes the changes before the oldest backup, and verify finds dam
   await follower.stop();
   const [period] = await periods();
   const { first, bases, chain } = must(period, 'A period must exist');
-  assert.deepEqual([bases.length, chain.segments.length], [2, segmentNames().length]);
+  assert.deepEqual([bases.length, chain.segments.length], [3, segmentNames().length]);
   for (const [step, revision] of revisions.entries()) {
     if (revision < first.revision)
       await assert.rejects(pairsAt({ revision }), { code: 'NOT_FOUND' });
@@ -318,7 +319,7 @@ test('a prune deletes the changes before the oldest backup, and verify finds dam
 
   const names = bases.map(({ backup }) => backup.name);
   await cluster.settle(pruneBackups({ ...context, names }));
-  assert.deepEqual(segmentNames(), []);
+  assert.deepEqual([...store.objects.keys()], []);
 });
 
 test('a follower does not stall at a corrupt segment', async (t) => {
@@ -344,7 +345,7 @@ test('the latest moment is not an earlier one', async (t) => {
   await follower.stop();
   const { segments } = must((await periods())[0], 'A period must exist').chain;
   const lost = segments.find(({ to }) => to.revision - 1 === revisions[1]);
-  store.objects.delete(segmentObject(must(lost, 'A segment must end with the second put')));
+  store.objects.delete(must(lost, 'A segment must end with the second put').object);
   const text = new RegExp(`are missing.* --at-revision ${revisions[0]}$`);
   await assert.rejects(pairsAt('latest'), { reason: 'missing', text });
 

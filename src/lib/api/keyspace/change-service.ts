@@ -83,6 +83,13 @@ export function isEpochId(text: string): boolean {
   return /^[0-9a-f]{16}$/.test(text);
 }
 
+/** Whether the keyspace has come from the earlier head, and was not rolled back or recreated. */
+export function descendsFrom(head: KeyspaceHead, earlier: KeyspaceHead): boolean {
+  const { historyId, revision, epochs } = earlier;
+  if (head.historyId !== historyId || head.revision < revision) return false;
+  return !epochs || !head.epochs || epochAt(head.epochs, revision) === epochAt(epochs, revision);
+}
+
 export function comparePositions(a: ChangePosition, b: ChangePosition): number {
   return a.revision - b.revision || a.subRevision - b.subRevision;
 }

@@ -1,6 +1,7 @@
 // Follows all or some keyspaces of a cluster until it is stopped (ADR 0074). Each has a follower of
 // its own, and they share only bounded memory.
 
+import type { KeyspaceHead } from '../../api/keyspace/change-service.ts';
 import { sleep, type Timer } from '../../kernel/clock.ts';
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import { notify } from '../context.ts';
@@ -8,25 +9,28 @@ import { requireZstd } from '../format/zstd.ts';
 import { CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
 import { Slots } from '../tasks/slots.ts';
 import { runTasks, type TaskGroup } from '../tasks/task-group.ts';
+import type { Coverage } from './coverage.ts';
+import { FollowedTime } from './followed-time.ts';
+import { FollowerLimits } from './follower-limits.ts';
 import { type FullBackupOptions, FullBackups } from './full-backups.ts';
 import { type FollowerContext, KeyspaceFollower } from './keyspace-follower.ts';
 import { RepeatedTask } from './repeated-task.ts';
+import { SteadyClock } from './steady-clock.ts';
+import { type Census, WindowPruner } from './window-pruner.ts';
 
 const DISCOVERY_MS = 5000;
 const ACCESS_TIMEOUT_MS = 5000;
 /** How long the followers may take to save their last changes. */
 const ENDING_MS = 10_000;
-/** Many keyspaces are polled less often, which bounds the load on the cluster. */
-const MARK_MS = { min: 100, perKeyspace: 10, max: 1000 };
 const UPLOADS_MAX = 8;
-const SEGMENT_BYTES = 2 * 2 ** 20;
-/** The total size of the changes that all followers may buffer before they upload them. */
-const BUFFERS_BYTES = 32 * 2 ** 20;
 
-export interface FollowOptions extends FullBackupOptions {
+export interface FollowOptions extends Omit<FullBackupOptions, 'followedTime' | 'limits'> {
   /** By default all keyspaces, also those that are created later. */
   readonly only?: readonly string[] | undefined;
-  readonly fullEveryMs: number;
+  /** The window to keep, in multiples of `fullEveryMs`. By default nothing is pruned. */
+  readonly keep?: number | undefined;
+  /** For several continuous backups in one process. */
+  readonly limits?: FollowerLimits | undefined;
   /** Ends the backup without an error. */
   readonly signal: AbortSignal;
 }
@@ -34,19 +38,19 @@ export interface FollowOptions extends FullBackupOptions {
 export class ContinuousBackup {
   readonly #options: FollowOptions;
   readonly #followers = new Map<string, { follower: KeyspaceFollower; stop: AbortController }>();
+  /** The keyspaces in any phase, as of the last survey. */
+  #existing: ReadonlySet<string> | undefined;
+  /** The newest of any keyspace. */
+  #head: KeyspaceHead | undefined;
 
   constructor(options: FollowOptions) {
     this.#options = options;
   }
 
-  /** By keyspace, the age of the newest state that the location can restore. */
-  lagsMs(): ReadonlyMap<string, number> {
-    const now = this.#options.clock.wallNow();
+  /** By keyspace. */
+  coverage(): ReadonlyMap<string, Coverage> {
     return new Map(
-      Array.from(this.#followers, ([name, { follower }]) => [
-        name,
-        Math.max(0, now - follower.coveredUntil),
-      ]),
+      Array.from(this.#followers, ([name, { follower }]) => [name, follower.coverage]),
     );
   }
 
@@ -70,16 +74,19 @@ export class ContinuousBackup {
   }
 
   async #supervise({ start, signal }: TaskGroup, overdue: AbortSignal): Promise<void> {
-    const options = { ...this.#options, signal };
+    const { clock, keep, limits = new FollowerLimits() } = this.#options;
+    const options = { ...this.#options, signal, limits, followedTime: new FollowedTime(clock) };
     const fullBackups = new FullBackups(options);
+    const pruner = keep && new WindowPruner({ ...options, keep, fullBackups });
     const context: FollowerContext = {
       ...options,
       signal: overdue,
       fullBackups,
+      steadyClock: new SteadyClock(options),
+      onHead: (head) => {
+        this.#head = head;
+      },
       slots: new Slots(UPLOADS_MAX),
-      bufferBytes: () => Math.min(SEGMENT_BYTES, BUFFERS_BYTES / this.#followers.size),
-      markMs: () =>
-        Math.min(Math.max(MARK_MS.min, MARK_MS.perKeyspace * this.#followers.size), MARK_MS.max),
     };
     await fullBackups.refresh();
     await checkAccess(options);
@@ -96,12 +103,12 @@ export class ContinuousBackup {
           const [follower, stop] = [new KeyspaceFollower(context, name), new AbortController()];
           this.#followers.set(name, { follower, stop });
           notify(options, `Following keyspace ${name}`);
-          await start(() => follower.run(stop.signal));
+          await start(() => limits.share(() => follower.run(stop.signal)));
         }
       });
-      await sleep(options.clock, DISCOVERY_MS, signal);
+      await sleep(clock, DISCOVERY_MS, signal);
       listing.start(() => fullBackups.refresh());
-      if (fullBackups.isPruneDue) pruning.start(() => fullBackups.prune());
+      if (pruner && !discovery.failure) pruning.start(() => pruner.run(this.#census()));
     }
     // Stop the followers first, so that they do not wait for a running listing or prune.
     for (const one of this.#followers.values()) one.stop.abort();
@@ -114,8 +121,21 @@ export class ContinuousBackup {
     const { keyspaces, unavailable } = await options.keyspaces.survey(
       callOptions(options, CALL_TIMEOUT_MS),
     );
+    this.#existing = new Set([...keyspaces, ...unavailable].map(({ name }) => name));
     const open = keyspaces.filter(({ phase }) => phase === 'open');
     return new Set([...open, ...unavailable].map(({ name }) => name));
+  }
+
+  #census(): Census {
+    return {
+      head: this.#head,
+      stateOf: (name) => {
+        if (this.#existing !== undefined) return this.#existing.has(name) ? 'exists' : 'deleted';
+        const follower = this.#followers.get(name)?.follower;
+        if (follower === undefined) return 'not-followed';
+        return follower.isKeyspaceMissing ? 'deleted' : 'exists';
+      },
+    };
   }
 
   #dropOthers(names: ReadonlySet<string>): void {

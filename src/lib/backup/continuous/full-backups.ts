@@ -1,114 +1,118 @@
-// Manages the full backups from which the followers of one process start: it lists the existing
-// ones, takes new ones, and prunes those that are superseded.
+// Lists and takes the full backups from which the timelines of one schedule start.
 
-import { createHash } from 'node:crypto';
+import { epochAt, type KeyspaceHead } from '../../api/keyspace/change-service.ts';
 import { must } from '../../kernel/assert.ts';
-import { EMPTY } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
-import { notify } from '../context.ts';
-import { checkSameKey } from '../create/backup-steps.ts';
+import { notify, startProgress } from '../context.ts';
+import { checkSameKey, withLockedLocation } from '../create/backup-steps.ts';
+import { withRestarts } from '../create/copy-keyspace.ts';
 import {
-  createKeyspaceBackup,
+  commitKeyspaces,
+  copyRevision,
   type KeyspaceBackupOptions,
 } from '../create/create-keyspace-backup.ts';
+import { type FollowedBase, followedBasesOf } from '../format/base.ts';
 import type { BackupSummary } from '../format/manifest.ts';
-import { type History, historyPrefix } from '../format/object-names.ts';
 import { listBackups } from '../list-backups.ts';
-import { readManifest } from '../location/manifests.ts';
-import { pruneBackups } from '../prune-backups.ts';
-import { CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
+import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { Slots } from '../tasks/slots.ts';
-import { type Base, basesOf } from './periods.ts';
-
-/** Limits concurrent backups, because each holds several chunks in memory. */
-const BACKUPS_MAX = 3;
+import type { FollowedTime } from './followed-time.ts';
+import type { FollowerLimits } from './follower-limits.ts';
+import type { Head, SeenMark } from './marks.ts';
 
 export interface FullBackupOptions extends Omit<KeyspaceBackupOptions, 'names' | 'listed'> {
-  /** The number of backups to keep of each keyspace. By default all. */
-  readonly keep?: number | undefined;
+  readonly fullEveryMs: number;
+  readonly followedTime: FollowedTime;
+  readonly limits: FollowerLimits;
+}
+
+export interface BackupStart {
+  readonly head: Head;
+  readonly mark: SeenMark;
+  readonly timelineId: string;
+}
+
+interface BackupRequest {
+  /** Asked again after each wait, because another process may have made the backup. */
+  isNeeded(): boolean;
+  /** Chooses the revision. It is called again if the keyspace loses that during the copy. */
+  start(): Promise<BackupStart>;
 }
 
 export class FullBackups {
+  /** Those of this schedule, by keyspace, oldest first. */
+  bases: ReadonlyMap<string, readonly FollowedBase[]> = new Map();
   readonly #options: FullBackupOptions;
-  readonly #slots = new Slots(BACKUPS_MAX);
   /** Serializes the listings, so that an earlier one cannot overwrite a later one. */
   readonly #listings = new Slots(1);
-  /** By keyspace, the hash of the users in the backup that was checked last. */
-  readonly #users = new Map<string, { readonly backupId: string; readonly hash: string }>();
   #listed: readonly BackupSummary[] = [];
-  #bases = new Map<string, readonly Base[]>();
-  /** The backups whose predecessors are not pruned yet. */
-  #created: readonly string[] = [];
-  #unfinished = 0;
+  #running = 0;
 
   constructor(options: FullBackupOptions) {
     this.#options = options;
   }
 
-  /** A prune deletes nothing while a backup runs. */
-  get isPruneDue(): boolean {
-    return this.#created.length > 0 && this.#unfinished === 0;
+  get isBusy(): boolean {
+    return this.#running > 0;
   }
 
-  /** Oldest first. */
-  basesOf(history: History): readonly Base[] {
-    return this.#bases.get(historyPrefix(history)) ?? [];
+  /** Oldest first. With a head, only those of its cluster. */
+  basesOf(name: string, head: KeyspaceHead | undefined): readonly FollowedBase[] {
+    const bases = this.bases.get(name) ?? [];
+    return bases.filter(({ backup }) => head === undefined || mayBeSameCluster(backup, head));
   }
 
   /** Learns of the backups that other processes have made or deleted. */
   refresh(): Promise<void> {
     return this.#listings.run(async () => {
+      const { schedule, followedTime } = this.#options;
       const { backups } = await listBackups(this.#options, this.#listed);
       checkSameKey(this.#options, backups);
       this.#listed = backups;
-      this.#bases = Map.groupBy(basesOf(backups), historyPrefix);
+      const own = followedBasesOf(backups.filter((backup) => backup.schedule === schedule));
+      followedTime.pass(own.at(-1)?.followedMs ?? 0);
+      this.bases = Map.groupBy(own, ({ name }) => name);
     });
   }
 
-  /** Calls `isNeeded` once it has a slot, because another process may have made the backup. */
-  async create(name: string, isNeeded: () => boolean): Promise<void> {
-    this.#unfinished += 1;
-    try {
-      await this.#slots.run(async () => {
-        await this.refresh();
-        if (!isNeeded()) return;
-        const options = { ...this.#options, names: [name], listed: this.#listed };
-        const { backup } = await createKeyspaceBackup(options);
-        if (options.keep !== undefined) this.#created = [...this.#created, backup.name];
-        const content = `${counted(backup.keys, 'key')} (${formatSize(backup.sizeBytes)})`;
-        notify(options, `Created backup ${backup.name} of keyspace ${name}: ${content}`);
-        await this.refresh();
+  async create(name: string, request: BackupRequest): Promise<void> {
+    // A location that does not respond must not hold a slot, which other locations may share.
+    await this.refresh();
+    await this.#options.limits.fullBackups.run(async () => {
+      if (!request.isNeeded()) return;
+      this.#running += 1;
+      try {
+        const { name: created, keys, sizeBytes } = await this.#copy(name, request);
+        const content = `${counted(keys, 'key')} (${formatSize(sizeBytes)})`;
+        notify(this.#options, `Created backup ${created} of keyspace ${name}: ${content}`);
+      } finally {
+        this.#running -= 1;
+      }
+    });
+    await this.refresh();
+  }
+
+  #copy(name: string, request: BackupRequest): Promise<BackupSummary> {
+    const options = { ...this.#options, listed: this.#listed };
+    return withLockedLocation(options, (location) => {
+      const copy = { ...options, ...location.upload, advance: startProgress(options, 0) };
+      return withRestarts(copy, async (attempt) => {
+        const { head, mark, timelineId } = await request.start();
+        const continuous = {
+          timelineId,
+          epoch: must(epochAt(head.epochs, head.revision), 'A revision must have an epoch'),
+          configTag: mark.configTag,
+          followedMs: options.followedTime.now(),
+          fullEveryMs: options.fullEveryMs,
+        };
+        location.checkTime(mark.at, undefined);
+        const previous = this.basesOf(name, head).at(-1)?.backup;
+        const keyspace = await copyRevision({ ...copy, ...attempt }, { name, head, previous });
+        const copied = [
+          { head: { ...head, at: mark.at }, keyspace: { ...keyspace, config: mark.config } },
+        ];
+        return (await commitKeyspaces(location, { copied, continuous })).backup;
       });
-    } finally {
-      this.#unfinished -= 1;
-    }
+    });
   }
-
-  /** Whether the keyspace still has the users and roles of this backup. */
-  async hasCurrentUsers({ name, backup }: Base): Promise<boolean> {
-    const options = this.#options;
-    let saved = this.#users.get(name);
-    if (saved?.backupId !== backup.backupId) {
-      const manifest = await readManifest(options, backup.name);
-      const users = manifest.keyspaces.find((one) => one.name === name)?.config.users ?? EMPTY;
-      saved = { backupId: backup.backupId, hash: hashOf(users) };
-      this.#users.set(name, saved);
-    }
-    const current = await options.keyspaces.users(name, callOptions(options, CALL_TIMEOUT_MS));
-    return hashOf(current) === saved.hash;
-  }
-
-  async prune(): Promise<void> {
-    const keep = must(this.#options.keep, 'Only a retention makes a prune due');
-    const created = this.#created;
-    const { deleted, chunksKeptBecause } = await pruneBackups({ ...this.#options, keep, created });
-    for (const { name } of deleted) notify(this.#options, `Deleted backup ${name}`);
-    if (chunksKeptBecause !== undefined) throw new MatrixError('UNAVAILABLE', chunksKeptBecause);
-    this.#created = this.#created.slice(created.length);
-  }
-}
-
-function hashOf(users: Uint8Array): string {
-  return createHash('sha256').update(users).digest('hex');
 }

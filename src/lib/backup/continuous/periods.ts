@@ -7,16 +7,11 @@ import {
   positionAfter,
 } from '../../api/keyspace/change-service.ts';
 import { must } from '../../kernel/assert.ts';
-import type { BackupSummary } from '../format/manifest.ts';
-import type { KeyspaceMoment, Mark } from '../format/manifest-scope.ts';
-import { historyPrefix } from '../format/object-names.ts';
+import type { Base } from '../format/base.ts';
+import type { Mark } from '../format/manifest-scope.ts';
+import { timelinePrefix } from '../format/object-names.ts';
 import type { Storage } from '../location/objects.ts';
 import { listSegments, type StoredSegment } from '../location/segments.ts';
-
-/** A keyspace in a backup of single keyspaces, to which segments can add changes. */
-export interface Base extends KeyspaceMoment {
-  readonly backup: BackupSummary;
-}
 
 /** All changes from a backup on, until the first gap. Segments of two followers overlap. */
 export interface Chain {
@@ -37,14 +32,6 @@ export interface Period {
   readonly bases: readonly Base[];
 }
 
-/** Sorted by revision. Excludes backups of the whole cluster, which have their own retention. */
-export function basesOf(backups: readonly BackupSummary[]): Base[] {
-  return backups
-    .filter((backup) => !backup.missingNativeKeys)
-    .flatMap((backup) => backup.onlyKeyspaces?.map((moment) => ({ ...moment, backup })) ?? [])
-    .sort((a, b) => a.revision - b.revision || a.at - b.at);
-}
-
 /** `listed` must be sorted as `listSegments` returns it. */
 export function chainFrom({ revision }: Mark, listed: readonly StoredSegment[]): Chain {
   const start = positionAfter(revision);
@@ -58,11 +45,10 @@ export function chainFrom({ revision }: Mark, listed: readonly StoredSegment[]):
   return { segments, end, beyond: undefined };
 }
 
-/** Yields the periods of one keyspace at a time, so a caller need not hold all segments. */
+/** Yields the periods of one timeline at a time, so a caller need not hold all segments. */
 export async function* findPeriods(storage: Storage, all: readonly Base[]): AsyncIterable<Period> {
-  for (const history of new Set(all.map(historyPrefix))) {
-    let bases = all.filter((base) => historyPrefix(base) === history);
-    const listed = await listSegments(storage, must(bases[0], 'A history must have a backup'));
+  for (let bases of Map.groupBy(all, timelinePrefix).values()) {
+    const listed = await listSegments(storage, must(bases[0], 'A timeline must have a backup'));
     while (bases[0] !== undefined) {
       const chain = chainFrom(bases[0], listed);
       const covered = bases.filter(({ revision }) => revision < chain.end.revision);
@@ -73,7 +59,7 @@ export async function* findPeriods(storage: Storage, all: readonly Base[]): Asyn
 }
 
 /** Splits a chain into periods wherever no marks cover the time between two segments. */
-function* periodsOf(chain: Chain, bases: readonly Base[]): Iterable<Period> {
+export function* periodsOf(chain: Chain, bases: readonly Base[]): Iterable<Period> {
   const { name: keyspace, revision, at } = must(bases[0], 'A chain must have a backup');
   let [first, last] = [
     { revision, at },

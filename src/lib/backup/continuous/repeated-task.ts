@@ -18,7 +18,9 @@ export class RepeatedTask {
   readonly #context: BackupContext;
   readonly #options: RepeatedTaskOptions;
   #running: Promise<void> | undefined;
-  #failure: { readonly code: string; readonly delayMs: number; readonly at: number } | undefined;
+  #failure:
+    | { readonly error: MatrixError; readonly delayMs: number; readonly at: number }
+    | undefined;
   #bug: AssertionError | undefined;
 
   constructor(context: BackupContext, options: RepeatedTaskOptions) {
@@ -26,8 +28,9 @@ export class RepeatedTask {
     this.#options = options;
   }
 
-  get isFailing(): boolean {
-    return this.#failure !== undefined;
+  /** The error of the last run. */
+  get failure(): MatrixError | undefined {
+    return this.#failure?.error;
   }
 
   /** Starts the work in the background, unless it runs or has just failed. */
@@ -62,7 +65,7 @@ export class RepeatedTask {
   }
 
   #succeed(): void {
-    if (this.isFailing) notify(this.#context, `Can ${this.#options.action} again`);
+    if (this.#failure) notify(this.#context, `Can ${this.#options.action} again`);
     this.#failure = undefined;
   }
 
@@ -75,10 +78,10 @@ export class RepeatedTask {
     const error = MatrixError.from(thrown);
     if (signal?.aborted === true || error.code === 'CANCELLED') return;
     const { action, delayMsMax } = this.#options;
-    if (error.code !== this.#failure?.code) {
+    if (error.code !== this.failure?.code) {
       notify(this.#context, `Cannot ${action}, retrying: ${error.text}`);
     }
     const delayMs = Math.min(delayMsMax, 2 * (this.#failure?.delayMs ?? 0) || DELAY_MS_MIN);
-    this.#failure = { code: error.code, delayMs, at: clock.now() };
+    this.#failure = { error, delayMs, at: clock.now() };
   }
 }

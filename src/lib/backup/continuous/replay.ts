@@ -12,7 +12,8 @@ import type { Advance, BackupContext } from '../context.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
 import { readKeyspaceChunk } from '../location/chunks.ts';
 import { readSegments } from '../location/segments.ts';
-import type { Moment } from './find-moment.ts';
+import { checkSameHistory, type Lineage, lineageOfSegment } from './lineage.ts';
+import type { Moment } from './moment.ts';
 
 /** The TTL for a lease that ended before the follower read it. Its holder has time to renew it. */
 const UNKNOWN_TTL_SECONDS = 60;
@@ -23,6 +24,8 @@ const BATCH = { keys: 2000, bytes: 2 * 2 ** 20 };
 
 export interface ReplayOptions extends BackupContext, Pick<Moment, 'revision' | 'segments'> {
   readonly base: BackupKeyspace;
+  /** Each segment must belong to the history that leads from the first to the second. */
+  readonly ends: readonly [Lineage, Lineage];
   readonly advance: Advance;
   /** Only tests lower it. */
   readonly seenBytesMax?: number | undefined;
@@ -68,10 +71,13 @@ export class Replay {
   }
 
   async *#changedKeys(pass: Pass): AsyncIterable<readonly KeyspaceKey[]> {
-    const { base, revision, segments, advance } = this.#options;
+    const { base, revision, segments, ends, advance } = this.#options;
+    let [, later] = ends;
     let batch: KeyspaceKey[] = [];
     let bytes = 0;
     for await (const segment of readSegments(this.#options, segments.toReversed())) {
+      checkSameHistory(later, lineageOfSegment(segment));
+      later = lineageOfSegment(segment);
       for (const change of segment.changes.toReversed()) {
         if (change.modRevision > revision || change.modRevision <= base.revision) continue;
         if (!this.#see(pass, change) || change.version === 0) continue;
@@ -86,6 +92,7 @@ export class Replay {
       this.#learn(segment.leases);
       if (pass.start === '') advance({ sizeBytes: segment.storedBytes, keys: 0 });
     }
+    checkSameHistory(later, ends[0]);
     yield batch;
     // Keys count only now, because a later pass repeats those that this one has dropped.
     for (const size of pass.seen.values()) if (size > 0) this.#count(size);

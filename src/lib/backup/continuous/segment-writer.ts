@@ -1,72 +1,75 @@
-// Collects the changes and marks of one keyspace, and appends them to its chain as segments.
+// Collects the changes and marks of one keyspace, and appends them to its timeline as segments.
 
 import {
   type ChangePage,
   type ChangePosition,
   comparePositions,
+  type Epoch,
 } from '../../api/keyspace/change-service.ts';
 import { must } from '../../kernel/assert.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
+import type { Base } from '../format/base.ts';
 import { encodeKeyspaceKeys } from '../format/keyspace-entries.ts';
-import type { KeyspaceMoment, Mark } from '../format/manifest-scope.ts';
-import { newSegmentId, segmentObject } from '../format/object-names.ts';
+import type { Mark } from '../format/manifest-scope.ts';
+import { newSegmentObject } from '../format/object-names.ts';
 import { encodeSegment } from '../format/segment.ts';
+import { writeConfig } from '../location/configs.ts';
 import { writeObject } from '../location/objects.ts';
-import { listSegments, readSegment } from '../location/segments.ts';
-import { chainFrom } from './periods.ts';
+import type { FollowedTime } from './followed-time.ts';
+import { appendMark, isSameState, type SeenMark } from './marks.ts';
+import type { SavedEnd } from './timeline-end.ts';
 
 /** If two marks with changes between them are further apart, no time between can be restored. */
-const MARK_DISTANCE_MS_MAX = 10_000;
+export const MARK_DISTANCE_MS_MAX = 10_000;
 const LEASE_BYTES = 24;
 
-/** Where a chain ends in the location. */
-interface ChainEnd {
-  readonly position: ChangePosition;
-  readonly mark: Mark;
-  /** The chain has no segment yet. */
-  readonly isEmpty: boolean;
+export interface WriterContext extends BackupContext {
+  readonly followedTime: FollowedTime;
+}
+
+export interface WriterOptions {
+  readonly timeline: Base;
+  readonly saved: SavedEnd;
+  /** The keyspace's. A writer is good only until the next epoch begins. */
+  readonly epochs: readonly Epoch[];
 }
 
 export class SegmentWriter {
-  readonly base: KeyspaceMoment;
+  readonly timeline: Base;
   /** The position of the next change. */
   position: ChangePosition;
-  saved: ChainEnd;
+  saved: SavedEnd;
   sizeBytes = 0;
-  readonly #context: BackupContext;
+  readonly #context: WriterContext;
+  readonly #epochs: readonly Epoch[];
   readonly #ttls = new Map<bigint, number>();
   #pages: Uint8Array[] = [];
   /** Starts with the last mark of the previous segment, unless the time between is not covered. */
   #marks: Mark[];
+  #gaplessFrom: number;
+  /** The tag of the newest config in the timeline. It outlasts the backup that has it too. */
+  #savedTag: string | undefined;
 
-  /** Continues the chain of this backup. */
-  static async open(context: BackupContext, base: KeyspaceMoment): Promise<SegmentWriter> {
-    const { segments, end: position } = chainFrom(base, await listSegments(context, base));
-    const newest = segments.toSorted((a, b) => a.lastAt - b.lastAt).at(-1);
-    const marks = newest === undefined ? [base] : (await readSegment(context, newest)).marks;
-    const { revision, at } = must(marks.at(-1), 'A segment must have a mark');
-    const saved = { position, mark: { revision, at }, isEmpty: newest === undefined };
-    return new SegmentWriter(context, { base, saved });
-  }
-
-  private constructor(
-    context: BackupContext,
-    { base, saved }: { base: KeyspaceMoment; saved: ChainEnd },
-  ) {
+  constructor(context: WriterContext, { timeline, saved, epochs }: WriterOptions) {
     this.#context = context;
-    this.base = base;
+    this.timeline = timeline;
     this.saved = saved;
     this.position = saved.position;
+    this.#epochs = epochs;
     this.#marks = [saved.mark];
+    this.#gaplessFrom = saved.gaplessFrom;
+    this.#savedTag = saved.isEmpty ? undefined : saved.mark.configTag;
   }
 
   get lastMark(): Mark {
     return must(this.#marks.at(-1), 'A segment must have a mark');
   }
 
+  /** Whether it holds more than the news that nothing has changed. */
   get hasChanges(): boolean {
-    return comparePositions(this.position, this.saved.position) > 0;
+    const { position, mark } = this.saved;
+    return comparePositions(this.position, position) > 0 || !isSameState(this.lastMark, mark);
   }
 
   addPage({ keys, leases, next }: ChangePage): void {
@@ -78,27 +81,37 @@ export class SegmentWriter {
   }
 
   /** The caller must have added the changes up to the mark's revision. */
-  async addMark(mark: Mark): Promise<void> {
-    const { revision, at } = this.lastMark;
-    if (mark.revision === revision || mark.at - at <= MARK_DISTANCE_MS_MAX) {
+  async addMark({ config, isAfterJump, ...mark }: SeenMark): Promise<void> {
+    const { at, configTag: tag } = mark;
+    if (tag !== this.#savedTag)
+      await writeConfig(this.#context, this.timeline, { config, at, tag });
+    this.#savedTag = tag;
+    const last = this.lastMark;
+    if (!isAfterJump && (isSameState(mark, last) || at - last.at <= MARK_DISTANCE_MS_MAX)) {
       appendMark(this.#marks, mark);
       return;
     }
     await this.flush();
-    this.#marks = [mark];
+    [this.#marks, this.#gaplessFrom] = [[mark], at];
   }
 
   /** Does nothing if everything is saved. */
   async flush(): Promise<void> {
-    const { key, random } = this.#context;
+    const { key, random, followedTime } = this.#context;
     const { saved, position, lastMark } = this;
     if (!this.hasChanges && lastMark === saved.mark) return;
-    const { name, historyId } = this.base;
-    const times = { firstAt: (this.#marks[0] ?? lastMark).at, lastAt: lastMark.at };
-    const range = { from: saved.position, to: position };
-    const object = segmentObject({ name, historyId, ...range, ...times, id: newSegmentId(random) });
-    const leases = Array.from(this.#ttls, ([id, ttlSeconds]) => ({ id, ttlSeconds }));
-    const segment = { isFirst: saved.isEmpty, marks: this.#marks, leases, pages: this.#pages };
+    const [firstMark = lastMark] = this.#marks;
+    const span = { from: saved.position, to: position, firstAt: firstMark.at, lastAt: lastMark.at };
+    const object = newSegmentObject(this.timeline, span, random);
+    const oldest = Math.min(firstMark.revision, saved.position.revision - 1);
+    const segment = {
+      followedMs: followedTime.now(),
+      gaplessFrom: this.#gaplessFrom,
+      epochs: this.#epochs.filter((_, at, all) => (all[at + 1]?.revision ?? Infinity) > oldest),
+      marks: this.#marks,
+      leases: Array.from(this.#ttls, ([id, ttlSeconds]) => ({ id, ttlSeconds })),
+      pages: this.#pages,
+    };
     const bytes = encodeSegment(segment, { object, key, random });
     await writeObject(this.#context, { object, bytes }).catch(async (error: unknown) => {
       // Delete a corrupt upload, because a restore would prefer it to its replacement.
@@ -106,16 +119,10 @@ export class SegmentWriter {
         await this.#context.store.delete(object, this.#context.signal);
       throw error;
     });
-    this.saved = { position, mark: lastMark, isEmpty: false };
+    this.saved = { position, mark: lastMark, gaplessFrom: this.#gaplessFrom, isEmpty: false };
     this.#marks = [lastMark];
     this.#pages = [];
     this.#ttls.clear();
     this.sizeBytes = 0;
   }
-}
-
-/** Keeps only the first and the last mark of a revision, because those between add nothing. */
-export function appendMark(marks: Mark[], mark: Mark): void {
-  if (marks.at(-2)?.revision === mark.revision) marks.pop();
-  marks.push(mark);
 }

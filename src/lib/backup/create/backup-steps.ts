@@ -34,6 +34,8 @@ import type { UploadContext } from './store-chunks.ts';
 const PRUNE_WAIT_MS_MAX = 3_600_000;
 
 export interface BackupOptions extends BackupContext {
+  /** See `Owner`. */
+  readonly schedule?: string | undefined;
   /** Limits what is read from the cluster. Unlimited by default. */
   readonly bytesPerSecondMax?: number | undefined;
   /** Reads every shard and checks every reused chunk, which repairs the corrupt ones. */
@@ -72,7 +74,7 @@ export function withLockedLocation<Result>(
     checkSameKey(options, backups);
     const lock = new LocationLock(options, { kind: 'create' });
     try {
-      const storageAheadMs = (await acquireAfterPrunes(options, lock)) - clock.wallNow();
+      const storageAheadMs = (await acquireAfterPrunes(options, lock)) - clock.now();
       const uploader = new ChunkUploader(await listChunks(options));
       const limiter = new RateLimiter(clock, options.bytesPerSecondMax);
       let readBytes = 0;
@@ -84,11 +86,14 @@ export function withLockedLocation<Result>(
         upload: { ...options, uploader, limiter, chunkBytes, onRead },
         checkTime(takenAt, newest) {
           if (options.skipClockCheck === true) return;
-          const storageNow = clock.wallNow() + storageAheadMs;
+          const storageNow = clock.now() + storageAheadMs;
           checkSnapshotTime(takenAt, { location: store.location, storageNow, newest });
         },
         async commit(content) {
-          const backup = await commit(options, { content, lock });
+          const backup = await commit(options, {
+            content: { ...content, schedule: options.schedule },
+            lock,
+          });
           return { backup, ...uploader.counts, readBytes };
         },
       });

@@ -41,7 +41,7 @@ export interface KeyspaceCopy extends UploadContext {
 export class KeyspaceReadError extends MatrixError {}
 
 /** The keyspace was compacted or replaced during the copy, so a new attempt may succeed. */
-class KeyspaceChangedError extends KeyspaceReadError {}
+export class KeyspaceChangedError extends KeyspaceReadError {}
 
 export function callKeyspace<Result>(
   context: BackupContext,

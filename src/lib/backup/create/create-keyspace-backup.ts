@@ -1,13 +1,18 @@
 // Backs up some keyspaces and nothing else. It calls only routes of those keyspaces, so it needs no
 // other permission, and no other shard.
 
-import type { ChangeService, KeyspaceHead } from '../../api/keyspace/change-service.ts';
+import {
+  type ChangeService,
+  descendsFrom,
+  type KeyspaceHead,
+} from '../../api/keyspace/change-service.ts';
 import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
 import { EMPTY_POLICY } from '../../auth/policy.ts';
 import { must } from '../../kernel/assert.ts';
 import { notify, startProgress } from '../context.ts';
-import { chunksOf } from '../format/manifest.ts';
+import { type BackupSummary, chunksOf } from '../format/manifest.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
+import type { Owner } from '../format/manifest-owner.ts';
 import type { Scope } from '../format/manifest-scope.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { throwIfCancelled } from '../tasks/cancellation.ts';
@@ -24,6 +29,7 @@ import {
 import {
   callKeyspace,
   copyKeyspace,
+  KeyspaceChangedError,
   type KeyspaceCopy,
   KeyspaceReadError,
   readStatus,
@@ -40,6 +46,8 @@ export interface KeyspaceBackupOptions extends BackupOptions {
   /** At least one. */
   readonly names: readonly string[];
 }
+
+type Copy = KeyspaceCopy & Omit<KeyspaceBackupOptions, 'names'>;
 
 interface Copied {
   readonly head: KeyspaceHead;
@@ -67,7 +75,7 @@ export function createKeyspaceBackup(options: KeyspaceBackupOptions): Promise<Ba
     });
     if (failures.length === names.length) throw must(failures[0], 'A backup needs a keyspace');
     for (const { text } of failures) notify(options, `${text}. Continuing without it`);
-    return await commit(location, {
+    return await commitKeyspaces(location, {
       copied: names.flatMap((name) => copies.get(name) ?? []),
       missingKeyspaces: failures.length > 0 ? names.filter((name) => !copies.has(name)) : undefined,
     });
@@ -98,12 +106,16 @@ export async function copyWithoutNativeKeys(
   );
   const copied = keyspaces.flatMap(({ name }) => copies.get(name) ?? []);
   if (copied.length === 0) return undefined;
-  return await commit(location, { copied, missingKeyspaces, missingNativeKeys: true });
+  return await commitKeyspaces(location, { copied, missingKeyspaces, missingNativeKeys: true });
 }
 
-function commit(
+export function commitKeyspaces(
   location: LockedLocation,
-  { copied, ...missing }: Omit<Scope, 'onlyKeyspaces'> & { readonly copied: readonly Copied[] },
+  {
+    copied,
+    ...rest
+  }: Omit<Scope, 'onlyKeyspaces'> &
+    Pick<Owner, 'continuous'> & { readonly copied: readonly Copied[] },
 ): Promise<BackupResult> {
   const { clusterId, instanceId } = must(copied[0], 'A keyspace must have been copied').head;
   return location.commit({
@@ -114,32 +126,55 @@ function commit(
     onlyKeyspaces: copied.map(({ keyspace: { name }, head: { historyId, revision, at } }) => {
       return { name, historyId, revision, at };
     }),
-    ...missing,
+    ...rest,
     shards: [],
     keyspaces: copied.map(({ keyspace }) => keyspace),
     policy: EMPTY_POLICY,
   });
 }
 
-/** The keys always match the head's `historyId`: a new history compacts all earlier revisions. */
 async function copyAtHead(
-  copy: KeyspaceCopy & Omit<KeyspaceBackupOptions, 'names'>,
+  copy: Copy,
   { name, location }: { readonly name: string; readonly location: LockedLocation },
 ): Promise<Copied> {
-  const head = await callKeyspace(copy, {
-    action: `read keyspace ${name}`,
-    call: (call) => copy.changes.head(name, call),
-  });
+  const head = await readHead(copy, name);
   const newest = location.backups.findLast(
     (backup) =>
-      mayBeSameCluster(backup, head) && backup.onlyKeyspaces?.some((one) => one.name === name),
+      backup.continuous === undefined &&
+      mayBeSameCluster(backup, head) &&
+      backup.onlyKeyspaces?.some((one) => one.name === name),
   );
   location.checkTime(head.at, newest);
   if (newest?.onlyKeyspaces?.some((one) => one.name === name && one.revision > head.revision)) {
     throw rolledBack(newest);
   }
-  const previous = copy.isFull === true ? undefined : await manifestOf(copy, newest);
-  if (previous !== undefined) copy.uploader.trust(chunksOf(previous));
-  const status = await readStatus(copy, name);
-  return { head, keyspace: await copyKeyspace(copy, status, head.revision) };
+  return { head, keyspace: await copyRevision(copy, { name, head, previous: newest }) };
+}
+
+/** Copies the revision of the head, and reuses the chunks of the previous backup. */
+export async function copyRevision(
+  copy: Copy,
+  {
+    name,
+    head,
+    previous,
+  }: {
+    readonly name: string;
+    readonly head: KeyspaceHead;
+    readonly previous: BackupSummary | undefined;
+  },
+): Promise<BackupKeyspace> {
+  const reused = copy.isFull === true ? undefined : await manifestOf(copy, previous);
+  if (reused !== undefined) copy.uploader.trust(chunksOf(reused));
+  const keyspace = await copyKeyspace(copy, await readStatus(copy, name), head.revision);
+  if (descendsFrom(await readHead(copy, name), head)) return keyspace;
+  const text = `Keyspace ${name} was rolled back or created again while it was read`;
+  throw new KeyspaceChangedError('HISTORY_GONE', text);
+}
+
+function readHead(copy: Copy, name: string): Promise<KeyspaceHead> {
+  return callKeyspace(copy, {
+    action: `read keyspace ${name}`,
+    call: (call) => copy.changes.head(name, call),
+  });
 }

@@ -29,11 +29,13 @@ export interface Scope {
 /** A revision of a keyspace, and a time by which all changes up to it had happened. */
 export interface Mark {
   readonly revision: number;
-  /** Milliseconds since 1970, on a node's clock. */
+  /** Milliseconds since 1970. */
   readonly at: number;
+  /** See KeyspaceHead. Only the marks of a continuous backup in format 7 have it. */
+  readonly configTag?: string | undefined;
 }
 
-export interface KeyspaceMoment extends Mark {
+export interface KeyspaceMoment extends Omit<Mark, 'configTag'> {
   readonly name: string;
   /** See KeyspaceHead. */
   readonly historyId: string;
@@ -75,9 +77,14 @@ export function timeIn(json: JsonObject, field: string): number {
   return time;
 }
 
+export function idIn(json: JsonObject, field: string): string {
+  const id = stringIn(json, field);
+  if (!/^[0-9a-f]{16}$/.test(id)) throw new Error(`"${field}" is invalid`);
+  return id;
+}
+
 function readMoment(json: JsonObject): KeyspaceMoment {
-  const historyId = stringIn(json, 'historyId');
-  if (!/^[0-9a-f]{16}$/.test(historyId)) throw new Error('"historyId" is invalid');
+  const historyId = idIn(json, 'historyId');
   const name = checkName(stringIn(json, 'name'));
   return { name, historyId, revision: numberIn(json, 'revision'), at: timeIn(json, 'at') };
 }

@@ -25,7 +25,8 @@ import { BackupError, corruptObject } from '../backup-error.ts';
 import type { BackupKey } from './backup-key.ts';
 import type { Chunk } from './chunk.ts';
 import { type BackupKeyspace, bodyToJson, type ManifestBody, readBody } from './manifest-body.ts';
-import { checkScope, readScope, type Scope, timeIn } from './manifest-scope.ts';
+import { type Owner, readOwner } from './manifest-owner.ts';
+import { checkScope, idIn, readScope, type Scope, timeIn } from './manifest-scope.ts';
 import { manifestObject } from './object-names.ts';
 
 const FIRST_FORMAT = 1;
@@ -35,6 +36,7 @@ const KEYSPACE_FORMAT = 3;
 const REQUEST_LIMITS_FORMAT = 4;
 const PARTIAL_FORMAT = 5;
 const USERS_FORMAT = 6;
+const CONTINUOUS_FORMAT = 7;
 export const MANIFEST_BYTES_MAX = 256 * 2 ** 20;
 const ID_LINE_BYTES = idLine('0'.repeat(64)).length;
 const HEADER_LINE_BYTES_MAX = 4 * 2 ** 20;
@@ -47,7 +49,7 @@ export interface BackupSummary extends Origin, Totals {
   readonly keyId: string | undefined;
 }
 
-export interface Origin extends Scope {
+export interface Origin extends Scope, Owner {
   readonly name: string;
   readonly clusterId: string;
   /** See ClusterSnapshot. Backups of older releases have none. */
@@ -116,10 +118,19 @@ export function encodeManifest(
   backup: Origin & ManifestBody,
   { key, random }: { readonly key: BackupKey | undefined; readonly random: Random },
 ): Uint8Array {
-  const { name, clusterId, instanceId, takenAt, isPerShard } = backup;
+  const { name, clusterId, instanceId, takenAt, isPerShard, schedule, continuous } = backup;
   const { onlyKeyspaces, missingKeyspaces, missingNativeKeys } = backup;
   const scope = { onlyKeyspaces, missingKeyspaces, missingNativeKeys };
-  const origin = { name, clusterId, instanceId, takenAt, isPerShard, ...scope };
+  const origin = {
+    name,
+    clusterId,
+    instanceId,
+    takenAt,
+    isPerShard,
+    ...scope,
+    schedule,
+    continuous,
+  };
   const header = { format: formatOf(backup), ...origin, keyId: key?.id, ...totalsOf(backup) };
   const headerLine = utf8(`"header":${JSON.stringify(header)},\n`);
   const json = JSON.stringify(bodyToJson(backup));
@@ -143,8 +154,8 @@ export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
     const headerLine = linesOf(bytes).headerLine.toString('utf8');
     const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
     const format = numberIn(header, 'format');
-    if (format > USERS_FORMAT) {
-      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${USERS_FORMAT}: use a newer mkv`;
+    if (format > CONTINUOUS_FORMAT) {
+      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${CONTINUOUS_FORMAT}: use a newer mkv`;
       throw new BackupError(text, { reason: 'newer-format', object });
     }
     if (format < FIRST_FORMAT) throw new Error(`format ${format} does not exist`);
@@ -202,7 +213,9 @@ export function keyMismatch(
   return new BackupError(text, { reason: 'wrong-key', object });
 }
 
-function formatOf(body: Scope & ManifestBody): number {
+function formatOf(body: Origin & ManifestBody): number {
+  const inherits = body.keyspaces.some(({ config }) => config.clientAuthorities ?? config.restores);
+  if (body.continuous !== undefined || inherits) return CONTINUOUS_FORMAT;
   if (body.keyspaces.some(({ config }) => config.users !== undefined)) return USERS_FORMAT;
   if (body.onlyKeyspaces ?? body.missingKeyspaces) return PARTIAL_FORMAT;
   if (body.keyspaces.some(({ config }) => hasRaisedLimits(config))) return REQUEST_LIMITS_FORMAT;
@@ -223,18 +236,15 @@ function linesOf(bytes: Uint8Array): { readonly headerLine: Buffer; readonly bod
 function readHeader(header: JsonObject): Omit<BackupSummary, 'name' | 'backupId'> {
   const clusterId = stringIn(header, 'clusterId');
   if (!/^[ -~]{1,128}$/.test(clusterId)) throw new Error('"clusterId" is not a cluster id');
-  const instanceId = 'instanceId' in header ? stringIn(header, 'instanceId') : undefined;
-  if (instanceId !== undefined && !/^[0-9a-f]{16}$/.test(instanceId)) {
-    throw new Error('"instanceId" is invalid');
-  }
-  const keyId = header['keyId'] === undefined ? undefined : stringIn(header, 'keyId');
-  if (keyId !== undefined && !/^[0-9a-f]{16}$/.test(keyId)) throw new Error('"keyId" is invalid');
+  const instanceId = 'instanceId' in header ? idIn(header, 'instanceId') : undefined;
+  const keyId = header['keyId'] === undefined ? undefined : idIn(header, 'keyId');
   return {
     clusterId,
     ...(instanceId !== undefined && { instanceId }),
     takenAt: timeIn(header, 'takenAt'),
     isPerShard: booleanIn(header, 'isPerShard'),
     ...readScope(header),
+    ...readOwner(header),
     keyId,
     shards: numberIn(header, 'shards'),
     ...('keyspaces' in header && { keyspaces: numberIn(header, 'keyspaces') }),

@@ -1,7 +1,6 @@
 // The names of the objects in a location. Anything with another name is not ours.
 
 import type { ChangePosition } from '../../api/keyspace/change-service.ts';
-import { isKeyspaceName } from '../../api/keyspace/keyspace-name.ts';
 import { assert } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
 import { formatTime } from '../../kernel/clock.ts';
@@ -19,25 +18,43 @@ export interface LockName {
   readonly backup?: string;
 }
 
-/** Identifies one lifetime of a keyspace, from its creation to its deletion. */
-export interface History {
+/** The folder of one sequence of changes of a keyspace. */
+export interface Timeline {
   readonly name: string;
-  readonly historyId: string;
+  /** 16 hex digits. */
+  readonly timelineId: string;
 }
 
-export interface SegmentName extends History {
+export interface SegmentSpan {
   readonly from: ChangePosition;
   /** Exclusive. */
   readonly to: ChangePosition;
   /** The first and the last time at which the segment records the keyspace's revision. */
   readonly firstAt: number;
   readonly lastAt: number;
-  /** A random id, so that two processes that back up the same changes write different objects. */
-  readonly id: string;
 }
 
-const SEGMENT =
-  /^changes\/([^/]+)\/([0-9a-f]{16})\/(\d+\.\d+-\d+\.\d+-\d{1,14}-\d{1,14})-([0-9a-f]{8})$/;
+export interface SegmentName extends SegmentSpan {
+  readonly object: string;
+  readonly format: 5 | 7;
+}
+
+export interface ConfigName {
+  readonly object: string;
+  /** The time of the first mark with this config. */
+  readonly at: number;
+  readonly tag: string;
+}
+
+const IN_TIMELINE = '^changes/[^/]+/[0-9a-f]{16}/';
+const [FROM, TO] = ['from', 'to'].map(
+  (end) => String.raw`(?<${end}>\d{16})\.(?<${end}Sub>\d{1,15})`,
+);
+const [FIRST, LAST] = ['first', 'last'].map((end) => String.raw`(?<${end}>\d{1,14})`);
+const SEGMENT_5 = new RegExp(`${IN_TIMELINE}${FROM}-${TO}-${FIRST}-${LAST}-[0-9a-f]{8}$`);
+const SEGMENT_7 = new RegExp(`${IN_TIMELINE}${TO}-${LAST}-${FROM}-${FIRST}-[0-9a-f]{8}$`);
+const CONFIG = new RegExp(String.raw`${IN_TIMELINE}config-(\d{14})-([0-9a-f]{16})$`);
+const DELETION = new RegExp(String.raw`${IN_TIMELINE}deleted-(\d{14})$`);
 const BACKUP_NAME = /^\d{8}T\d{6}\.\d{3}Z-[0-9a-f]{8}$/;
 const DIGEST = /^[0-9a-f]{64}$/;
 const LOCK = /^locks\/(?<kind>[a-z]+)-(?:(?<backup>.+)-)?[0-9a-f]{16}$/;
@@ -66,39 +83,61 @@ export function chunkObject(id: string): string {
   return `${CHUNKS}${id.slice(0, 2)}/${id}`;
 }
 
-export function historyPrefix({ name, historyId }: History): string {
-  return `${CHANGES}${name}/${historyId}/`;
+export function newTimelineId(random: Random): string {
+  return toHex(generateBytes(random, 8));
 }
 
-export function newSegmentId(random: Random): string {
-  return toHex(generateBytes(random, 4));
+export function timelinePrefix({ name, timelineId }: Timeline): string {
+  return `${CHANGES}${name}/${timelineId}/`;
 }
 
-/** Names sort by their first revision, so a listing in order misses only the newest segments. */
-export function segmentObject(segment: SegmentName): string {
-  const { from, to, firstAt, lastAt, id } = segment;
-  const positions = [from, to].map(
-    ({ revision, subRevision }) => `${String(revision).padStart(16, '0')}.${subRevision}`,
-  );
-  return `${historyPrefix(segment)}${[...positions, firstAt, lastAt, id].join('-')}`;
+/** The random part lets two processes that save the same changes write different objects. */
+export function newSegmentObject(timeline: Timeline, span: SegmentSpan, random: Random): string {
+  const start = formatPoint(span.from, span.firstAt);
+  return `${segmentBound(timeline, span.to, span.lastAt)}-${start}-${toHex(generateBytes(random, 4))}`;
+}
+
+/** Names sort by their end, so the segments that end here or later are listed after this name. */
+export function segmentBound(timeline: Timeline, to: ChangePosition, lastAt: number): string {
+  return `${timelinePrefix(timeline)}${formatPoint(to, lastAt)}`;
+}
+
+/** The configs and the deletions of a timeline are listed after this name, and no segment is. */
+export function afterSegments(timeline: Timeline): string {
+  return `${timelinePrefix(timeline)}a`;
 }
 
 export function segmentNameOf(object: string): SegmentName | undefined {
-  const [, name = '', historyId = '', numbers = '', id = ''] = SEGMENT.exec(object) ?? [];
-  const [
-    revision = 0,
-    subRevision = 0,
-    toRevision = 0,
-    toSubRevision = 0,
-    firstAt = 0,
-    lastAt = 0,
-  ] = numbers.split(/[.-]/).map(Number);
-  const [from, to] = [
-    { revision, subRevision },
-    { revision: toRevision, subRevision: toSubRevision },
-  ];
-  const segment = { name, historyId, from, to, firstAt, lastAt, id };
-  return isKeyspaceName(name) && segmentObject(segment) === object ? segment : undefined;
+  const current = SEGMENT_7.exec(object);
+  const parts = (current ?? SEGMENT_5.exec(object))?.groups;
+  if (parts === undefined) return undefined;
+  return {
+    object,
+    format: current === null ? 5 : 7,
+    from: { revision: Number(parts['from']), subRevision: Number(parts['fromSub']) },
+    to: { revision: Number(parts['to']), subRevision: Number(parts['toSub']) },
+    firstAt: Number(parts['first']),
+    lastAt: Number(parts['last']),
+  };
+}
+
+export function configObject(timeline: Timeline, { at, tag }: Omit<ConfigName, 'object'>): string {
+  return `${timelinePrefix(timeline)}config-${padded(at, 14)}-${tag}`;
+}
+
+export function configNameOf(object: string): ConfigName | undefined {
+  const [, at, tag] = CONFIG.exec(object) ?? [];
+  return tag === undefined ? undefined : { object, at: Number(at), tag };
+}
+
+/** An empty object that says when the follower found the keyspace deleted. */
+export function deletionObject(timeline: Timeline, followedMs: number): string {
+  return `${timelinePrefix(timeline)}deleted-${padded(followedMs, 14)}`;
+}
+
+export function deletionTimeOf(object: string): number | undefined {
+  const [, followedMs] = DELETION.exec(object) ?? [];
+  return followedMs === undefined ? undefined : Number(followedMs);
 }
 
 export function newLockId(random: Random): string {
@@ -135,7 +174,15 @@ export function lockNameOf(object: string): LockName | undefined {
 export function isTemporaryObject(object: string): boolean {
   const target = object.replace(TEMPORARY_SUFFIX, '');
   if (target === object) return false;
-  return [backupNameOf, chunkIdOf, segmentNameOf, lockNameOf].some(
+  return [backupNameOf, chunkIdOf, segmentNameOf, configNameOf, deletionTimeOf, lockNameOf].some(
     (parse) => parse(target) !== undefined,
   );
+}
+
+function formatPoint({ revision, subRevision }: ChangePosition, at: number): string {
+  return `${padded(revision, 16)}.${subRevision}-${padded(at, 14)}`;
+}
+
+function padded(number: number, digits: number): string {
+  return String(number).padStart(digits, '0');
 }

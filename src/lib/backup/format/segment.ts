@@ -1,28 +1,26 @@
 // A segment holds consecutive changes of one keyspace, and the times at which it had some of its
 // revisions. docs/internals/backup-format.md is the specification.
 
-import { comparePositions, positionAfter } from '../../api/keyspace/change-service.ts';
+import { comparePositions, type Epoch, positionAfter } from '../../api/keyspace/change-service.ts';
 import type { KeyspaceKey, KeyspaceLease } from '../../api/keyspace/keyspace-service.ts';
-import { ByteReader, ByteWriter, DecodeError, readList } from '../../kernel/byte-codec.ts';
-import { concatBytes, equalBytes, utf8 } from '../../kernel/bytes.ts';
-import type { Random } from '../../kernel/random.ts';
-import { corruptObject } from '../backup-error.ts';
+import { must } from '../../kernel/assert.ts';
+import { type ByteReader, ByteWriter, DecodeError, readList } from '../../kernel/byte-codec.ts';
+import { toHex } from '../../kernel/bytes.ts';
 import type { BackupKey } from './backup-key.ts';
-import { CHUNK_BYTES_MAX, encodeChunk, unsealFrame } from './chunk.ts';
 import {
   decodeKeyspaceKeys,
   decodeKeyspaceLeases,
   encodeKeyspaceLeases,
 } from './keyspace-entries.ts';
 import type { Mark } from './manifest-scope.ts';
-import { type SegmentName, segmentObject } from './object-names.ts';
-import { decompress } from './zstd.ts';
+import { decodeNamedObject, encodeNamedObject, type Sealing } from './named-object.ts';
+import type { SegmentName, SegmentSpan } from './object-names.ts';
 
-const SIZE_BYTES = 4;
+const ID_BYTES = 8;
 
-export interface Segment {
-  /** Whether the segment starts at a full backup, instead of continuing another segment. */
-  readonly isFirst: boolean;
+export interface Segment extends Progress {
+  /** In format 5, a segment that starts at a full backup may follow a gap. */
+  readonly mayFollowGap: boolean;
   /** At least one, oldest first. */
   readonly marks: readonly Mark[];
   /** The leases of the changed keys, except those that had ended when the changes were read. */
@@ -31,21 +29,31 @@ export interface Segment {
   readonly changes: readonly KeyspaceKey[];
 }
 
+/** What format 5 lacks. */
+interface Progress {
+  /** See `Continuity`. */
+  readonly followedMs: number;
+  /** The start of the period without a gap that the segment's marks extend. */
+  readonly gaplessFrom: number;
+  /** The epochs of its marks and its changes, and of the revision that it continues. */
+  readonly epochs: readonly Epoch[];
+}
+
 /** `pages` are the changes, from `encodeKeyspaceKeys`. */
 export function encodeSegment(
-  segment: Omit<Segment, 'changes'> & { readonly pages: readonly Uint8Array[] },
-  options: {
-    readonly object: string;
-    readonly key: BackupKey | undefined;
-    readonly random: Random;
-  },
+  segment: Omit<Segment, 'changes' | 'mayFollowGap'> & { readonly pages: readonly Uint8Array[] },
+  sealing: Sealing,
 ): Uint8Array {
-  const { isFirst, marks, leases, pages } = segment;
-  const writer = new ByteWriter(1024).bytes(utf8(options.object)).bool(isFirst).u32(marks.length);
-  for (const { revision, at } of marks) writer.u64(revision).u64(at);
-  const content = concatBytes(writer.bytes(encodeKeyspaceLeases(leases)).finish(), ...pages);
-  const size = new ByteWriter(SIZE_BYTES).u32(content.length).finish();
-  return concatBytes(size, encodeChunk(content, { ...options, id: options.object }));
+  const { followedMs, gaplessFrom, epochs, marks, leases, pages } = segment;
+  const writer = new ByteWriter(1024).u64(followedMs).u64(gaplessFrom).u32(epochs.length);
+  for (const { id, revision } of epochs) writer.raw(Buffer.from(id, 'hex')).u64(revision);
+  writer.u32(marks.length);
+  for (const { revision, at, configTag } of marks) {
+    const tag = must(configTag, 'A new mark must have a config');
+    writer.u64(revision).u64(at).raw(Buffer.from(tag, 'hex'));
+  }
+  const head = writer.bytes(encodeKeyspaceLeases(leases)).finish();
+  return encodeNamedObject([head, ...pages], sealing);
 }
 
 /** Also checks that the content matches the segment's name. Throws BackupError. */
@@ -53,20 +61,9 @@ export function decodeSegment(
   stored: Uint8Array,
   { name, key }: { readonly name: SegmentName; readonly key: BackupKey | undefined },
 ): Segment {
-  const object = segmentObject(name);
-  try {
-    const outer = new ByteReader(stored);
-    const size = outer.u32();
-    const frame = unsealFrame(outer.rest(), { id: object, key });
-    const content = decompress(frame, Math.min(size, CHUNK_BYTES_MAX));
-    if (content.length !== size) throw new DecodeError('its size is wrong');
-    const reader = new ByteReader(content);
-    if (!equalBytes(reader.bytes(), utf8(object))) {
-      throw new DecodeError('it was written under another name');
-    }
+  return decodeNamedObject(stored, { object: name.object, key }, (reader) => {
     const segment = {
-      isFirst: reader.bool(),
-      marks: readList(reader, () => ({ revision: reader.u64(), at: reader.u64() })),
+      ...(name.format === 5 ? readHead5(reader, name) : readHead(reader)),
       leases: decodeKeyspaceLeases(reader.bytes()),
       changes: decodeKeyspaceKeys(reader.rest()),
     };
@@ -79,15 +76,13 @@ export function decodeSegment(
       throw new DecodeError('it has the time of a later revision');
     }
     return segment;
-  } catch (error) {
-    throw error instanceof DecodeError ? corruptObject(object, error.message) : error;
-  }
+  });
 }
 
 /** Whether the changes lead from one position to the other. Every revision has at least one. */
 export function isContinuous(
   changes: readonly KeyspaceKey[],
-  { from, to }: Pick<SegmentName, 'from' | 'to'>,
+  { from, to }: Pick<SegmentSpan, 'from' | 'to'>,
 ): boolean {
   let { revision, subRevision } = from;
   for (const { modRevision } of changes) {
@@ -97,4 +92,23 @@ export function isContinuous(
   }
   const isAtEnd = subRevision > 0 && comparePositions(positionAfter(revision), to) === 0;
   return isAtEnd || comparePositions({ revision, subRevision }, to) === 0;
+}
+
+type Head = Omit<Segment, 'leases' | 'changes'>;
+
+function readHead(reader: ByteReader): Head {
+  const id = (): string => toHex(reader.raw(ID_BYTES));
+  return {
+    mayFollowGap: false,
+    followedMs: reader.u64(),
+    gaplessFrom: reader.u64(),
+    epochs: readList(reader, () => ({ id: id(), revision: reader.u64() })),
+    marks: readList(reader, () => ({ revision: reader.u64(), at: reader.u64(), configTag: id() })),
+  };
+}
+
+function readHead5(reader: ByteReader, { firstAt }: SegmentSpan): Head {
+  const mayFollowGap = reader.bool();
+  const marks = readList(reader, () => ({ revision: reader.u64(), at: reader.u64() }));
+  return { mayFollowGap, followedMs: 0, gaplessFrom: firstAt, epochs: [], marks };
 }

@@ -3,7 +3,7 @@
 import type { KeyspaceContent } from '../../api/keyspace/keyspace-service.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { BackupError, corruptObject, missingObject } from '../backup-error.ts';
-import { type BackupContext, startProgress } from '../context.ts';
+import { type Advance, type BackupContext, startProgress } from '../context.ts';
 import {
   type Chunk,
   decodeChunk,
@@ -11,6 +11,8 @@ import {
   STORED_CHUNK_BYTES_MAX,
 } from '../format/chunk.ts';
 import { decodeKeyspaceKeys, decodeKeyspaceLeases } from '../format/keyspace-entries.ts';
+import { chunksOf } from '../format/manifest.ts';
+import type { ManifestBody } from '../format/manifest-body.ts';
 import { CHUNKS, chunkIdOf, chunkObject } from '../format/object-names.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { readObject, type Storage } from './objects.ts';
@@ -25,6 +27,11 @@ export async function listChunks({ store, signal }: Storage): Promise<Map<string
     if (id !== undefined) sizes.set(id, sizeBytes);
   }
   return sizes;
+}
+
+/** Whether each chunk of the backup is in the listing, with its size. */
+export function isIntact(backup: ManifestBody, listed: ReadonlyMap<string, number>): boolean {
+  return chunksOf(backup).every(({ id, storedBytes }) => listed.get(id) === storedBytes);
 }
 
 /** Returns the verified entries. Throws BackupError. */
@@ -73,8 +80,11 @@ export async function checkPresent(
 }
 
 /** Throws BackupError at the first chunk that fails. */
-export function verifyChunks(context: BackupContext, chunks: readonly Chunk[]): Promise<void> {
-  const advance = startProgress(context, sizeOf(chunks));
+export function verifyChunks(
+  context: BackupContext,
+  chunks: readonly Chunk[],
+  advance: Advance = startProgress(context, sizeOf(chunks)),
+): Promise<void> {
   const tasks = { items: chunks, tasksMax: DOWNLOADS_MAX, signal: context.signal };
   return forEachConcurrently(tasks, async (chunk, signal) => {
     await readChunk({ ...context, signal }, chunk);

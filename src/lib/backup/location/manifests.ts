@@ -1,7 +1,7 @@
 // Finds and reads the manifests of a location.
 
 import { invalid, MatrixError } from '../../kernel/errors.ts';
-import { BackupError, withAdvice } from '../backup-error.ts';
+import { asResult, BackupError, withAdvice } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import {
   type BackupSummary,
@@ -12,6 +12,7 @@ import {
 } from '../format/manifest.ts';
 import { backupNameOf, isBackupName, MANIFESTS, manifestObject } from '../format/object-names.ts';
 import { requireZstd } from '../format/zstd.ts';
+import { readAhead } from '../tasks/read-ahead.ts';
 import { readObject, type Storage } from './objects.ts';
 
 export interface BackupChoice extends BackupContext {
@@ -24,18 +25,36 @@ export interface UnreadableBackup {
   readonly error: BackupError;
 }
 
+export interface StoredManifest {
+  readonly name: string;
+  readonly storedBytes: number;
+}
+
 /** Oldest first. */
-export async function listBackupNames({ store, signal }: Storage): Promise<string[]> {
-  const names: string[] = [];
+export async function listManifests({ store, signal }: Storage): Promise<StoredManifest[]> {
+  const manifests: StoredManifest[] = [];
   for await (const object of store.list(MANIFESTS, signal)) {
     const name = backupNameOf(object.name);
-    if (name !== undefined) names.push(name);
+    if (name !== undefined) manifests.push({ name, storedBytes: object.sizeBytes });
   }
-  return names.sort();
+  return manifests.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Oldest first. */
+export async function listBackupNames(storage: Storage): Promise<string[]> {
+  return (await listManifests(storage)).map(({ name }) => name);
 }
 
 export async function readSummary(storage: Storage, name: string): Promise<BackupSummary> {
   return decodeSummary(await readBytes(storage, name), name);
+}
+
+/** Yields them in this order, each with its manifest or the reason why that is unreadable. */
+export function readManifests(
+  context: BackupContext,
+  stored: readonly StoredManifest[],
+): AsyncIterable<readonly [StoredManifest, Manifest | BackupError]> {
+  return readAhead(stored, ({ name }) => readManifest(context, name).catch(asResult));
 }
 
 export async function readManifest(context: BackupContext, name: string): Promise<Manifest> {

@@ -18,6 +18,7 @@ import {
   openKeyspace,
   sourceOf,
 } from './keyspace-import.ts';
+import { type ImportAt, loadChanges } from './load-changes.ts';
 
 /** The number of keyspaces that load concurrently. Each holds one chunk in memory. */
 const TASKS_MAX = 4;
@@ -25,6 +26,7 @@ const TASKS_MAX = 4;
 interface Job extends BackupContext {
   readonly keyspaces?: KeyspaceService | undefined;
   readonly manifest: Manifest;
+  readonly imports: readonly ImportAt[];
 }
 
 /** Fails with PRECONDITION_FAILED unless the cluster can take the backup. */
@@ -34,7 +36,7 @@ export async function checkKeyspaces(
 ): Promise<void> {
   const imports = importsOf(job);
   // The call checks that the cluster supports keyspaces.
-  if (usesKeyspaces(job.manifest))
+  if (imports.length > 0 || usesKeyspaces(job.manifest))
     await findExisting(contextOf(job), imports[0]?.name ?? DEFAULT_KEYSPACE);
   if (isResumed && imports.length === 0) return;
   const listed = await callWithRetries(job, {
@@ -58,13 +60,17 @@ export async function createKeyspaces(job: Job): Promise<void> {
   for (const one of importsOf(job)) await createKeyspace(contextOf(job), one);
 }
 
-/** Returns the number of chunks that it loaded. */
+/** Returns the number of the manifest's chunks that it loaded. */
 export async function loadKeyspaces(job: Job, advance: Advance): Promise<number> {
   let loadedChunks = 0;
   const tasks = { items: importsOf(job), tasksMax: TASKS_MAX, signal: job.signal };
   await forEachConcurrently(tasks, async (one, signal) => {
-    const count = await loadKeyspace({ ...contextOf(job), signal, advance }, one);
-    loadedChunks += count;
+    const context = { ...contextOf(job), signal, advance };
+    if (one.moment !== undefined) await loadChanges(context, { job: one, moment: one.moment });
+    else {
+      const count = await loadKeyspace(context, one);
+      if (one.backup === job.manifest.summary) loadedChunks += count;
+    }
   });
   return loadedChunks;
 }
@@ -73,8 +79,8 @@ export async function openKeyspaces(job: Job): Promise<void> {
   for (const one of importsOf(job)) await openKeyspace(contextOf(job), one);
 }
 
-function importsOf({ manifest: { summary, keyspaces } }: Job): readonly Import[] {
-  return keyspaces.map((keyspace) => ({ backup: summary, keyspace, name: keyspace.name }));
+function importsOf({ imports }: Job): readonly (Import & ImportAt)[] {
+  return imports.map((one) => ({ ...one, name: one.keyspace.name }));
 }
 
 function contextOf(job: Job): ImportContext {

@@ -1,10 +1,12 @@
 // Loads a keyspace as it was at a revision after its backup.
 
 import type { KeyspaceLease } from '../../api/keyspace/keyspace-service.ts';
-import type { Advance } from '../context.ts';
-import type { Moment } from '../continuous/find-moment.ts';
+import { MatrixError } from '../../kernel/errors.ts';
+import type { Advance, BackupContext } from '../context.ts';
+import { lineageOfBase } from '../continuous/lineage.ts';
+import { configAt, type Moment } from '../continuous/moment.ts';
 import { Replay, type ReplayOptions } from '../continuous/replay.ts';
-import type { KeyspaceSummary } from '../format/manifest.ts';
+import type { KeyspaceSummary, Manifest } from '../format/manifest.ts';
 import {
   checkCounts,
   type Import,
@@ -18,16 +20,51 @@ const PROVISIONAL_TTL_SECONDS = 60;
 
 type Context = ImportContext & Pick<ReplayOptions, 'seenBytesMax'> & { readonly advance: Advance };
 
+export interface ImportAt extends Pick<Import, 'backup' | 'keyspace' | 'revision'> {
+  /** Undefined if the backup already has the keys and the config of the moment. */
+  readonly moment: Moment | undefined;
+}
+
+/** What to import for a moment that starts at this backup. Throws BackupError. */
+export async function importAt(
+  context: BackupContext,
+  {
+    manifest,
+    keyspace: name,
+    moment,
+  }: {
+    readonly manifest: Manifest;
+    readonly keyspace: string;
+    readonly moment?: Moment | undefined;
+  },
+): Promise<ImportAt> {
+  const backup = manifest.summary;
+  const keyspace = manifest.keyspaces.find((one) => one.name === name);
+  if (keyspace === undefined) {
+    const text = `Backup ${backup.name} has no keyspace ${name}. Omit --backup to take the newest backup that has it`;
+    throw new MatrixError('NOT_FOUND', text);
+  }
+  const config = moment && (await configAt(context, moment));
+  if (moment === undefined || (config === undefined && moment.revision === keyspace.revision)) {
+    return { backup, keyspace, moment: undefined };
+  }
+  const { revision } = moment;
+  return { backup, keyspace: { ...keyspace, ...(config && { config }) }, revision, moment };
+}
+
 /** A dry run reads everything, and sends nothing. */
 export async function loadChanges(
   context: Context & { readonly dryRun?: boolean },
   { job, moment }: { readonly job: Import; readonly moment: Moment },
 ): Promise<KeyspaceSummary> {
   const { revision, segments } = moment;
-  const replay = new Replay({ ...context, base: job.keyspace, revision, segments });
-  const isSending = context.dryRun !== true;
+  const ends = [lineageOfBase(moment.base), moment.lineage] as const;
+  const replay = new Replay({ ...context, base: job.keyspace, revision, segments, ends });
+  const before = context.dryRun === true ? undefined : await loadedSoFar(context, job);
+  // An interrupted restore of a cluster may have opened the keyspace already.
+  const isSending = before?.isOpen === false;
   // Every replay has the same order, so if an earlier run loaded N keys, skip the first N.
-  let skipped = isSending ? (await loadedSoFar(context, job)).keys : Number.POSITIVE_INFINITY;
+  let skipped = isSending ? before.keys : Number.POSITIVE_INFINITY;
   for await (const batch of replay.batches()) {
     const keys = batch.slice(skipped);
     skipped = Math.max(0, skipped - batch.length);

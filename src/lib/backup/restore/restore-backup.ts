@@ -7,7 +7,12 @@ import { type RestoreService, type RestoreStatus, SPLIT_KEYS_MAX } from '../api/
 import { withAdvice } from '../backup-error.ts';
 import { type BackupContext, startProgress } from '../context.ts';
 import { defaultBackupName } from '../default-backup.ts';
-import { type BackupSummary, chunksOf, hasTtls } from '../format/manifest.ts';
+import {
+  type BackupSummary,
+  chunksOfKeyspace,
+  hasTtls,
+  nativeChunksOf,
+} from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
 import { checkPresent } from '../location/chunks.ts';
 import { requireWholeCluster } from '../location/manifests.ts';
@@ -15,6 +20,8 @@ import { withLockedBackup } from '../location/reader-lock.ts';
 import { cancellable } from '../tasks/cancellation.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { checkKeyspaces, createKeyspaces, loadKeyspaces, openKeyspaces } from './all-keyspaces.ts';
+import { chooseKeyspaces } from './choose-keyspaces.ts';
+import type { ImportAt } from './load-changes.ts';
 import { compareCounts, type Load, type LoadCounts, loadChunks } from './load-chunks.ts';
 import { chooseVersionFloor } from './version-floor.ts';
 
@@ -22,7 +29,10 @@ import { chooseVersionFloor } from './version-floor.ts';
 const ALL_SHARDS_TIMEOUT_MS = 120_000;
 
 export interface RestoreOptions extends BackupContext {
-  /** By default the backup that the cluster has begun to restore, or else `defaultBackupName`. */
+  /**
+   * By default the backup that the cluster has begun to restore, or else `defaultBackupName`. Each
+   * keyspace then gets the latest state that the location has.
+   */
   readonly name?: string | undefined;
   readonly restore: RestoreService;
   /** Required if the backup has keyspaces. */
@@ -42,9 +52,12 @@ export interface RestoreOptions extends BackupContext {
 export interface RestoreResult extends LoadCounts {
   readonly backup: BackupSummary;
   readonly outcome: 'restored' | 'resumed' | 'already-restored';
+  /** The keyspaces that come from other backups or with changes. Absent if there are none. */
+  readonly updatedKeyspaces?: readonly string[];
 }
 
 type Restore = RestoreOptions & Load & { readonly onBegin: () => void };
+type PlannedRestore = Restore & { readonly imports: readonly ImportAt[] };
 
 interface ClusterState {
   readonly status: RestoreStatus;
@@ -89,17 +102,23 @@ async function restoreFrom(job: Restore, { status, begun }: ClusterState): Promi
   if (status.state === 'restored') return { backup, outcome: 'already-restored', ...counts };
   const isResumed = status.state !== 'empty';
   const outcome = isResumed ? 'resumed' : 'restored';
+  const imports = status.state === 'finishing' ? [] : await chooseKeyspaces(job, { isResumed });
+  const planned = { ...job, imports };
+  const extra = imports.filter((one) => one.backup !== backup || one.moment !== undefined);
+  const updated = extra.length > 0 && {
+    updatedKeyspaces: extra.map(({ keyspace }) => keyspace.name),
+  };
   if (job.dryRun === true) {
-    if (status.state !== 'finishing') await prepare(job, { isResumed });
-    return { backup, outcome, loadedChunks: 0, skippedChunks: 0 };
+    if (status.state !== 'finishing') await prepare(planned, { isResumed });
+    return { backup, outcome, loadedChunks: 0, skippedChunks: 0, ...updated };
   }
-  if (status.state !== 'finishing') counts = await fill(job, { isResumed });
+  if (status.state !== 'finishing') counts = await fill(planned, { isResumed });
   await callWithRetries(job, {
     action: 'open the cluster to clients',
     timeoutMs: ALL_SHARDS_TIMEOUT_MS,
     call: (call) => job.restore.finish(backup.backupId, call),
   });
-  return { backup, outcome, ...counts };
+  return { backup, outcome, ...counts, ...updated };
 }
 
 /** The backup whose restore the cluster has begun or finished, if the location has it. */
@@ -132,20 +151,27 @@ function rejectionOf(job: Restore, { status, begun }: ClusterState): string | un
 }
 
 /** The checks that precede the first change. Returns the version floor. */
-async function prepare(job: Restore, attempt: { readonly isResumed: boolean }): Promise<number> {
+async function prepare(
+  job: PlannedRestore,
+  attempt: { readonly isResumed: boolean },
+): Promise<number> {
   const { manifest, clock, versionsAbove } = job;
   const versionFloor = chooseVersionFloor(manifest, { now: clock.wallNow(), versionsAbove });
   await checkKeyspaces(job, attempt);
   // A resumed restore does not need the chunks that it has already loaded.
   if (!attempt.isResumed) {
-    await checkPresent(job, chunksOf(manifest)).catch(
-      withAdvice('The cluster is unchanged. Choose another backup with --backup'),
-    );
+    await checkPresent(job, [
+      ...nativeChunksOf(manifest),
+      ...job.imports.flatMap(({ keyspace }) => chunksOfKeyspace(keyspace)),
+    ]).catch(withAdvice('The cluster is unchanged. Choose another backup with --backup'));
   }
   return versionFloor;
 }
 
-async function fill(job: Restore, attempt: { readonly isResumed: boolean }): Promise<LoadCounts> {
+async function fill(
+  job: PlannedRestore,
+  attempt: { readonly isResumed: boolean },
+): Promise<LoadCounts> {
   const { restore, manifest } = job;
   const { backupId } = manifest.summary;
   const versionFloor = await prepare(job, attempt);

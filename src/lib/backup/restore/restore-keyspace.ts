@@ -1,21 +1,19 @@
 // Restores one keyspace into a running cluster: as a backup has it, or at a later moment, and under
 // a free name or in place. Running it again resumes it.
 
-import type { KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
+import type { KeyspaceSettings, KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
+import { requestLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { checkRestoreId } from '../../api/keyspace/restore-ids.ts';
 import { MatrixError } from '../../kernel/errors.ts';
+import { formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { withAdvice } from '../backup-error.ts';
 import { type Advance, notify, startProgress } from '../context.ts';
-import { findMoment, type Moment, type WantedMoment } from '../continuous/find-moment.ts';
+import { type Found, findLatest } from '../continuous/find-latest.ts';
+import { findMoment, type WantedMoment } from '../continuous/find-moment.ts';
+import type { Moment } from '../continuous/moment.ts';
 import type { ReplayOptions } from '../continuous/replay.ts';
-import { defaultBackupName, type Wanted } from '../default-backup.ts';
-import {
-  chunksOfKeyspace,
-  type KeyspaceSummary,
-  type Manifest,
-  summarizeKeyspace,
-} from '../format/manifest.ts';
-import type { BackupKeyspace } from '../format/manifest-body.ts';
+import type { Wanted } from '../default-backup.ts';
+import { chunksOfKeyspace, type KeyspaceSummary, summarizeKeyspace } from '../format/manifest.ts';
 import { checkPresent, sizeOf } from '../location/chunks.ts';
 import { type ReaderLockOptions, withLockedBackup } from '../location/reader-lock.ts';
 import { cancellable } from '../tasks/cancellation.ts';
@@ -30,7 +28,7 @@ import {
   openKeyspace,
   sourceOf,
 } from './keyspace-import.ts';
-import { loadChanges } from './load-changes.ts';
+import { importAt, loadChanges } from './load-changes.ts';
 import type { RestoreOptions, RestoreResult } from './restore-backup.ts';
 import { type Choice, choiceIn, hasRestored } from './restore-source.ts';
 
@@ -44,7 +42,7 @@ export interface KeyspaceRestoreOptions
   readonly keyspace: string;
   /** The keyspace's name in the cluster. Defaults to `keyspace`. */
   readonly as?: string | undefined;
-  /** The time or revision to restore. Defaults to that of the backup. */
+  /** The time or revision to restore. Defaults to that of a named backup, or else the latest. */
   readonly moment?: WantedMoment | undefined;
   /** An open keyspace of that name serves its old content until the restore is complete. */
   readonly replace?: boolean;
@@ -59,7 +57,9 @@ export interface KeyspaceRestoreResult extends Pick<RestoreResult, 'backup' | 'o
   readonly restoredAs: string;
   /** Whether the restore replaces an open keyspace of that name. */
   readonly isReplacement: boolean;
-  /** For a restore to a time: when the keyspace was seen at the restored revision. */
+  /** Whether it includes changes after the backup. */
+  readonly hasChanges: boolean;
+  /** When a continuous backup saw the keyspace at the restored revision. */
   readonly at: number | undefined;
 }
 
@@ -78,29 +78,56 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
     if (restoreId !== undefined) checkRestoreId(restoreId);
     const existing = await findExisting(options, name);
     const wanted = { ...options, ...earlierChoice(options, existing) };
-    const found =
-      wanted.moment && (await findMoment(options, { ...wanted, moment: wanted.moment }));
+    let found: Found | undefined;
     const choice = {
       ...options,
-      name: found?.base.backup.name ?? wanted.name,
-      defaultName: () => defaultBackupName(options, options),
+      name: undefined,
+      defaultName: async () => {
+        found = await find(wanted);
+        return found.name;
+      },
       // The success of a dry run must not release the backup of an unfinished restore.
       ...(options.dryRun !== true && { attempt }),
     };
     return await withLockedBackup(choice, async (manifest) => {
-      const keyspace = findKeyspace(manifest, options.keyspace);
-      const moment = found?.revision === keyspace.revision ? undefined : found;
+      const { moment, ...content } = await importAt(options, {
+        ...found,
+        manifest,
+        keyspace: options.keyspace,
+      });
       const isReplacement = options.replace === true && existing?.phase === 'open';
-      const backup = manifest.summary;
-      const job = { backup, keyspace, name, revision: moment?.revision, restoreId, isReplacement };
+      const job = { ...content, name, restoreId, isReplacement };
       const plan = { job, moment, existing };
       const outcome = await check(options, plan);
       const isWriting = options.dryRun !== true && outcome !== 'already-restored';
       hasBegun = isWriting;
-      const content = await (isWriting ? fill(options, plan) : summarize(options, plan));
-      return { backup, outcome, keyspace: content, restoredAs: name, isReplacement, at: found?.at };
+      const keyspace = await (isWriting ? fill(options, plan) : summarize(options, plan));
+      const at = found?.moment?.at;
+      const hasChanges = moment !== undefined;
+      return {
+        backup: job.backup,
+        outcome,
+        keyspace,
+        restoredAs: name,
+        isReplacement,
+        hasChanges,
+        at,
+      };
     });
   });
+}
+
+async function find(options: KeyspaceRestoreOptions): Promise<Found> {
+  const { keyspace, moment, name, store } = options;
+  if (moment === undefined && name !== undefined) return { name, moment: undefined };
+  if (typeof moment === 'object') {
+    const found = await findMoment(options, { keyspace, moment, name });
+    return { name: found.base.backup.name, moment: found };
+  }
+  const latest = await findLatest(options, options);
+  if (moment === undefined || latest.isFollowed) return latest;
+  const text = `${store.location} has no changes of keyspace ${keyspace}, which only \`mkv backup follow\` saves. Omit --at to restore its newest backup`;
+  throw new MatrixError('NOT_FOUND', text);
 }
 
 /** True with `skipIfRestored`, if a run with this id has finished. */
@@ -131,14 +158,9 @@ function earlierChoice(
     : choiceIn(unfinished?.source ?? '', options.restoreId);
   if (choice === undefined) return {};
   const { name, revision } = choice;
+  // A time also chooses the config, which may change without a new revision.
+  if (typeof options.moment === 'object') return { name };
   return { name, moment: revision === undefined ? undefined : { revision } };
-}
-
-function findKeyspace({ summary, keyspaces }: Manifest, wanted: string): BackupKeyspace {
-  const found = keyspaces.find(({ name }) => name === wanted);
-  if (found !== undefined) return found;
-  const text = `Backup ${summary.name} has no keyspace ${wanted}. Omit --backup to take the newest backup that has it`;
-  throw new MatrixError('NOT_FOUND', text);
 }
 
 /** Changes nothing, and returns the outcome that the restore will have. */
@@ -173,6 +195,7 @@ async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<Keyspa
   if (other !== undefined && other !== sourceOf(job)) {
     notify(options, `Discarding the unfinished replacement from ${other}`);
   }
+  if (job.isReplacement && existing) noteKeptSettings(options, existing, job.keyspace.config);
   const context = withProgress(options, plan);
   options.onBegin?.(job);
   await checkNotOvertaken(options, { job, status: await createKeyspace(context, job) });
@@ -183,6 +206,19 @@ async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<Keyspa
   const content = await loading.catch(withAdvice(advice));
   await openKeyspace(context, job);
   return content;
+}
+
+function noteKeptSettings(
+  options: KeyspaceRestoreOptions,
+  live: KeyspaceStatus,
+  saved: KeyspaceSettings,
+): void {
+  const [kept, restored] = [live, saved].map(
+    (one) =>
+      `quota ${formatSize(one.quotaBytes)}, retention ${formatDuration(one.retentionMs)}, requests of ${formatSize(requestLimitsOf(one).maxRequestBytes)} and ${requestLimitsOf(one).maxTxnOps} operations`,
+  );
+  if (kept === restored) return;
+  notify(options, `Keyspace ${live.name} keeps its settings (${kept}). The backup has ${restored}`);
 }
 
 /** Fails if a run with the same id finished first. `status` must be read after `createKeyspace`. */

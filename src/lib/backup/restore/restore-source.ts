@@ -5,7 +5,7 @@ import type { KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
 import { restoreIdIn } from '../../api/keyspace/restore-ids.ts';
 import type { BackupSummary } from '../format/manifest.ts';
 
-const SOURCE = /^keyspace \S+ of backup (\S+) \(\w+\)(?: at revision (\d+))? for \S+$/;
+const SOURCE = /^keyspace \S+ of backup (\S+) \(\w+\)(?: at revision (\d+))?(?: for \S+)?$/;
 
 export interface Source {
   readonly backup: BackupSummary;
@@ -26,8 +26,8 @@ export function formatSource({ backup, keyspace, revision, restoreId }: Source):
   return `keyspace ${keyspace} of backup ${backup.name} (${backup.backupId.slice(0, 16)})${at}${id}`;
 }
 
-/** What an earlier run with this id chose. Undefined if the source is that of another restore. */
-export function choiceIn(source: string, restoreId: string): Choice | undefined {
+/** What an earlier run with this id, or without one, chose. Undefined for another restore. */
+export function choiceIn(source: string, restoreId: string | undefined): Choice | undefined {
   const [, name, revision] = SOURCE.exec(source) ?? [];
   if (name === undefined || restoreIdIn(source) !== restoreId) return undefined;
   return { name, revision: revision === undefined ? undefined : Number(revision) };

@@ -2,7 +2,9 @@
 // objects are then deleted without it, one at a time, and each after a check that no backup has
 // begun. A backup needs space for its own lock too, and finally checks that its chunks exist.
 
+import { batchesOf } from '../../api/keyspace/batches.ts';
 import { hasCode, MatrixError } from '../../kernel/errors.ts';
+import { DELETE_OBJECTS_MAX } from '../api/object-store.ts';
 import type { BackupContext } from '../context.ts';
 import { LocationLock, type LockSurvey } from '../location/lock.ts';
 import { listBackupNames } from '../location/manifests.ts';
@@ -52,8 +54,14 @@ export class Deleter {
       if (this.lock.isHeld) return;
       throw stopped(`the lock in ${store.location} was not refreshed in time`);
     };
-    const tasks = { items: objects.slice(done), tasksMax: DELETES_MAX, signal };
-    await forEachConcurrently(tasks, (object, signal) => store.delete(object, signal, checkLock));
+    const items = batchesOf(
+      objects.slice(done),
+      { itemsMax: DELETE_OBJECTS_MAX, bytesMax: 0 },
+      () => 0,
+    );
+    await forEachConcurrently({ items, tasksMax: DELETES_MAX, signal }, (batch, signal) =>
+      store.deleteMany(batch, signal, checkLock),
+    );
   }
 
   async #acquireLate(knownBackups: ReadonlySet<string>): Promise<void> {

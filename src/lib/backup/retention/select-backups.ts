@@ -1,27 +1,26 @@
 // Reads all manifests of a location, and decides which backups a prune deletes.
 
-import { counted } from '../../kernel/quantity.ts';
-import { asResult, BackupError } from '../backup-error.ts';
+import { BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
 import { type BackupSummary, chunksOf, type Manifest } from '../format/manifest.ts';
-import { chosenKeyspaces } from '../format/manifest-scope.ts';
-import { listChunks } from '../location/chunks.ts';
 import type { LockSurvey, ReaderLock } from '../location/lock.ts';
-import { listBackupNames, readManifest, type UnreadableBackup } from '../location/manifests.ts';
-import { InstanceGroups } from './cluster-instances.ts';
-import { LastCopies } from './last-copies.ts';
+import {
+  listBackupNames,
+  listManifests,
+  readManifests,
+  type UnreadableBackup,
+} from '../location/manifests.ts';
+import { type KeepNewest, keepNewest } from './keep-newest.ts';
 
-export type Retention = KeepNewest | DeleteNamed;
-
-export interface KeepNewest {
-  /** The number of backups to keep of each cluster, and of each keyspace that has its own. */
-  readonly keep: number;
-  /** The names of new backups. Only older ones of the same cluster or keyspaces are deleted. */
-  readonly created?: readonly string[];
-}
+export type Retention = KeepNewest | DeleteNamed | DeleteExpired;
 
 export interface DeleteNamed {
   readonly names: readonly string[];
+}
+
+/** Unlike named backups, these stay without an error if they are in use or unreadable. */
+interface DeleteExpired {
+  readonly expired: readonly string[];
 }
 
 export interface Selection {
@@ -39,8 +38,8 @@ export async function selectBackups(
   options: BackupContext & Retention,
   { conflict, readers }: LockSurvey,
 ): Promise<Selection> {
-  const names = await listBackupNames(options);
-  const rule = 'names' in options ? deleteNamed(options) : await keepNewest(options);
+  const stored = await listManifests(options);
+  const rule = await ruleOf(options);
   const kept: BackupSummary[] = [];
   const deleted: Pick<BackupSummary, 'name'>[] = [];
   const unreadable: UnreadableBackup[] = [];
@@ -48,8 +47,7 @@ export async function selectBackups(
   const chunksOfDeleted = new Set<string>();
   let keyError: BackupError | undefined;
   let isAnyReadable = false;
-  for (const name of names.toReversed()) {
-    const manifest = await readManifest(options, name).catch(asResult);
+  for await (const [{ name }, manifest] of readManifests(options, stored.toReversed())) {
     if (manifest instanceof BackupError) {
       if (manifest.code === 'INVALID_ARGUMENT') keyError = manifest;
       // Another prune may have deleted it, but a storage that still lists it contradicts itself.
@@ -86,52 +84,10 @@ interface Rule {
   finish?(): void;
 }
 
-function deleteNamed({ names }: DeleteNamed): Rule {
-  return { isObsolete: ({ summary }) => names.includes(summary.name) };
-}
-
-async function keepNewest(options: BackupContext & KeepNewest): Promise<Rule> {
-  const { keep, created } = options;
-  const stored = await listChunks(options);
-  const groups = new InstanceGroups();
-  const counts = new Map<string, number>();
-  const lastCopies = new LastCopies();
-  const renewed = new Set<string>();
-  let own: { readonly group: string; readonly clusterId: string } | undefined;
-  let namesakes = 0;
-  return {
-    isObsolete(manifest) {
-      const { name, clusterId } = manifest.summary;
-      const group = groups.add(manifest);
-      const series = chosenKeyspaces(manifest.summary)?.map((one) => `${group} ${one}`) ?? [group];
-      const isSurplus = series.every(
-        (one) => (counts.get(one) ?? 0) >= keep && (created === undefined || renewed.has(one)),
-      );
-      if (created?.includes(name)) {
-        own = { group, clusterId };
-        for (const one of series) renewed.add(one);
-      }
-      if (clusterId === own?.clusterId && group !== own.group) namesakes += 1;
-      const isIntact = chunksOf(manifest).every(
-        ({ id, storedBytes }) => stored.get(id) === storedBytes,
-      );
-      const need = lastCopies.add(manifest, { group, isIntact });
-      if (isSurplus && need !== undefined) notify(options, `Keeping backup ${name}: ${need}`);
-      if (isIntact) {
-        for (const one of series) counts.set(one, (counts.get(one) ?? 0) + 1);
-      } else if (!isSurplus) {
-        // A broken backup must not displace the last good one.
-        notify(
-          options,
-          `Backup ${name} does not count, because chunks are missing or changed size`,
-        );
-      }
-      return isSurplus && need === undefined;
-    },
-    finish() {
-      if (own === undefined || namesakes === 0) return;
-      const text = `Keeping ${counted(namesakes, 'backup')} that may be of an earlier cluster with the id ${own.clusterId}: see \`mkv backup list\`, and use \`mkv backup delete\` for any that you no longer need`;
-      notify(options, text);
-    },
-  };
+async function ruleOf(options: BackupContext & Retention): Promise<Rule> {
+  if ('names' in options)
+    return { isObsolete: ({ summary }) => options.names.includes(summary.name) };
+  if (!('expired' in options)) return await keepNewest(options);
+  const expired = new Set(options.expired);
+  return { isObsolete: ({ summary }) => expired.has(summary.name) };
 }

@@ -1,0 +1,114 @@
+// Finds the newest state of a keyspace that a location holds, in a backup or in the changes after
+// one. It fails instead of choosing a state that may be older than another.
+
+import { must } from '../../kernel/assert.ts';
+import { formatTime } from '../../kernel/clock.ts';
+import { invalid } from '../../kernel/errors.ts';
+import { BackupError } from '../backup-error.ts';
+import type { BackupContext } from '../context.ts';
+import { defaultBackupName, type Wanted } from '../default-backup.ts';
+import { type Base, basesOf, followedBasesOf } from '../format/base.ts';
+import type { BackupSummary } from '../format/manifest.ts';
+import { CHANGES, timelinePrefix } from '../format/object-names.ts';
+import { listBackups } from '../list-backups.ts';
+import { readManifest } from '../location/manifests.ts';
+import { listSegments } from '../location/segments.ts';
+import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { checkKey, type Moment, momentIn } from './moment.ts';
+import { chainFrom, periodsOf } from './periods.ts';
+
+export interface LatestQuery extends Pick<Wanted, 'preferredClusterId' | 'listing'> {
+  readonly keyspace: string;
+  /** The backup to start from. */
+  readonly name?: string | undefined;
+}
+
+export interface Found {
+  /** The backup to start from. */
+  readonly name: string;
+  /** Undefined if no segment continues the backup. */
+  readonly moment: Moment | undefined;
+}
+
+interface Latest extends Found {
+  /** When the keyspace had that state. Undefined if the backup is unreadable. */
+  readonly at: number | undefined;
+  /** Whether the location has any changes of the keyspace. */
+  readonly isFollowed: boolean;
+}
+
+interface Candidate extends Found {
+  readonly revision: number;
+  readonly at: number;
+  /** Why that state cannot be restored. */
+  readonly damage?: BackupError;
+}
+
+export async function findLatest(context: BackupContext, query: LatestQuery): Promise<Latest> {
+  const { keyspace } = query;
+  const listing = query.listing ?? (await listBackups(context));
+  const name = query.name ?? (await defaultBackupName(context, { ...query, listing }));
+  const chosen = listing.backups.find((backup) => backup.name === name);
+  // Opening the backup reports why it is not listed.
+  if (chosen === undefined) return { name, moment: undefined, at: undefined, isFollowed: true };
+  checkKey(context, [chosen]);
+  const backups =
+    query.name === undefined ? newestOfEachKind(listing.backups, { keyspace, chosen }) : [chosen];
+  const candidates: Candidate[] = [];
+  for (const backup of backups) candidates.push(await endOf(context, { backup, keyspace }));
+  candidates.sort((a, b) => a.revision - b.revision || a.at - b.at);
+  const latest = must(candidates.at(-1), 'A backup must have been chosen');
+  if (latest.damage !== undefined) throw latest.damage;
+  const later = candidates.find(({ at }) => at > latest.at);
+  const isFollowed =
+    (await context.store.folders(`${CHANGES}${keyspace}/`, context.signal)).length > 0;
+  if (later === undefined) return { ...latest, isFollowed };
+  const [a, b] = [latest, later].map(
+    (one) => `--backup ${one.name} (revision ${one.revision} at ${formatTime(one.at)})`,
+  );
+  throw invalid(
+    `The newest state of keyspace ${keyspace} is not the one with the highest revision, so the cluster may have been rolled back. Pass --at latest with ${a} or ${b}`,
+  );
+}
+
+/** The newest backup of each continuous backup, and the newest others that may reach further. */
+function newestOfEachKind(
+  listed: readonly BackupSummary[],
+  { keyspace, chosen }: { readonly keyspace: string; readonly chosen: BackupSummary },
+): BackupSummary[] {
+  const backups = listed.filter((backup) => mayBeSameCluster(backup, chosen));
+  const isWanted = ({ name }: Base): boolean => name === keyspace;
+  const followed = followedBasesOf(backups).filter(isWanted);
+  const bySchedule = new Map(followed.map(({ backup }) => [backup.schedule, backup]));
+  // Segments of format 5 may continue any backup of the keyspace.
+  const single = backups.findLast((one) => !one.continuous && basesOf([one]).some(isWanted));
+  const others = [chosen, single ?? chosen].filter(({ continuous }) => continuous === undefined);
+  return [...bySchedule.values(), ...new Set(others)];
+}
+
+async function endOf(
+  context: BackupContext,
+  { backup, keyspace }: { readonly backup: BackupSummary; readonly keyspace: string },
+): Promise<Candidate> {
+  const { name } = backup;
+  const base = basesOf([backup]).find((one) => one.name === keyspace);
+  if (base === undefined) {
+    const { keyspaces } = await readManifest(context, name);
+    const { revision = 0 } = keyspaces.find((one) => one.name === keyspace) ?? {};
+    return { name, moment: undefined, revision, at: backup.takenAt };
+  }
+  const segments = await listSegments(context, base);
+  const chain = chainFrom(base, segments);
+  const period = must([...periodsOf(chain, [base])].at(-1), 'A chain must have a period');
+  const { revision, at } = period.last;
+  // A lost segment or manifest must not turn the latest moment into an earlier one.
+  if (chain.beyond !== undefined) {
+    const text = `The changes of keyspace ${keyspace} after revision ${revision} are missing until ${formatTime(chain.beyond.firstAt)}, so the later ones are unusable. Restore the earlier ones with --at-revision ${revision}`;
+    const damage = new BackupError(text, { reason: 'missing', object: timelinePrefix(base) });
+    const { to, lastAt } = segments.at(-1) ?? chain.beyond;
+    return { name, moment: undefined, revision: to.revision - 1, at: lastAt, damage };
+  }
+  const isContinued = chain.segments.length > 0;
+  const moment = isContinued ? await momentIn(context, period, { revision }) : undefined;
+  return { name, moment, revision, at };
+}

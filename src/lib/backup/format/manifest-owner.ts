@@ -1,0 +1,59 @@
+// The fields of a manifest's header that say who took the backup. They decide who may prune it.
+
+import {
+  type JsonObject,
+  numberIn,
+  objectIn,
+  objectsIn,
+  stringIn,
+} from '../../kernel/json-reader.ts';
+import { idIn } from './manifest-scope.ts';
+
+export interface Owner {
+  /** The name of the schedule. Absent in the backups of older releases. */
+  readonly schedule?: string | undefined;
+  /** Present in the full backups of a continuous backup. Each holds one keyspace. */
+  readonly continuous?: Continuity | undefined;
+}
+
+export interface Continuity {
+  /** The timeline whose changes continue this backup. */
+  readonly timelineId: string;
+  /** The epoch of the keyspace's revision, and its config at that time. See KeyspaceHead. */
+  readonly epoch: string;
+  readonly configTag: string;
+  /**
+   * How long the schedule's followers had been running. It orders the backups and measures their
+   * age, because no change of a wall clock can make it pass faster than real time.
+   */
+  readonly followedMs: number;
+  readonly fullEveryMs: number;
+}
+
+export function isScheduleName(text: string): boolean {
+  return /^[ -~]{1,253}$/.test(text);
+}
+
+/** Throws an Error that says what is invalid. */
+export function readOwner(header: JsonObject): Owner {
+  const schedule = 'schedule' in header ? stringIn(header, 'schedule') : undefined;
+  if (schedule !== undefined && !isScheduleName(schedule)) throw new Error('"schedule" is invalid');
+  return {
+    ...(schedule !== undefined && { schedule }),
+    ...('continuous' in header && { continuous: readContinuity(header) }),
+  };
+}
+
+function readContinuity(header: JsonObject): Continuity {
+  if (objectsIn(header, 'onlyKeyspaces').length !== 1) {
+    throw new Error('a continuous backup must hold one keyspace');
+  }
+  const json = objectIn(header, 'continuous');
+  return {
+    timelineId: idIn(json, 'timelineId'),
+    epoch: idIn(json, 'epoch'),
+    configTag: idIn(json, 'configTag'),
+    followedMs: numberIn(json, 'followedMs'),
+    fullEveryMs: numberIn(json, 'fullEveryMs'),
+  };
+}

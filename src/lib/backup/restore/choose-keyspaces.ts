@@ -1,0 +1,104 @@
+// Chooses the state that each keyspace gets in the restore of a whole cluster.
+
+import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
+import { formatTime } from '../../kernel/clock.ts';
+import { hasCode, MatrixError } from '../../kernel/errors.ts';
+import { BackupError } from '../backup-error.ts';
+import { type BackupContext, notify } from '../context.ts';
+import { type Found, findLatest } from '../continuous/find-latest.ts';
+import { findMoment } from '../continuous/find-moment.ts';
+import type { Manifest } from '../format/manifest.ts';
+import { type BackupList, listBackups } from '../list-backups.ts';
+import { readManifest } from '../location/manifests.ts';
+import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { callWithRetries } from '../tasks/retried-call.ts';
+import { forEachConcurrently } from '../tasks/task-group.ts';
+import { type ImportAt, importAt } from './load-changes.ts';
+import { type Choice, choiceIn } from './restore-source.ts';
+
+const SEARCHES_MAX = 4;
+
+interface Job extends BackupContext {
+  /** The backup that the user has named, whose keyspaces are then taken as they are. */
+  readonly name?: string | undefined;
+  readonly keyspaces?: KeyspaceService | undefined;
+  readonly manifest: Manifest;
+}
+
+/** In the order of their names. A resumed restore keeps the choices that it has made. */
+export async function chooseKeyspaces(
+  job: Job,
+  { isResumed }: { readonly isResumed: boolean },
+): Promise<ImportAt[]> {
+  const { summary, keyspaces } = job.manifest;
+  const begun = isResumed ? await findBegun(job) : new Map<string, Choice>();
+  const all = job.name === undefined ? (await listBackups(job)).backups : [];
+  const listing = { backups: all.filter((one) => mayBeSameCluster(one, summary)), unreadable: [] };
+  const elsewhere = new Set([
+    ...listing.backups.flatMap(({ onlyKeyspaces = [] }) => onlyKeyspaces.map(({ name }) => name)),
+    ...((job.name === undefined && summary.missingKeyspaces) || []),
+  ]);
+  const items = new Set([...keyspaces.map(({ name }) => name), ...elsewhere, ...begun.keys()]);
+  const imports: ImportAt[] = [];
+  await forEachConcurrently(
+    { items, tasksMax: SEARCHES_MAX, signal: job.signal },
+    async (keyspace) => {
+      const choice = begun.get(keyspace);
+      let found: Found | undefined = { name: summary.name, moment: undefined };
+      if (choice !== undefined) found = await findChoice(job, keyspace, choice);
+      else if (elsewhere.has(keyspace)) found = await findNewer(job, keyspace, listing);
+      if (found === undefined) return;
+      const manifest =
+        found.name === summary.name ? job.manifest : await readManifest(job, found.name);
+      imports.push(await importAt(job, { manifest, keyspace, moment: found.moment }));
+    },
+  ).catch((error: unknown) => {
+    if (!(error instanceof BackupError || hasCode(error, 'INVALID_ARGUMENT'))) throw error;
+    const { code, text } = MatrixError.from(error);
+    const advice = `${text}. To restore the cluster without the later changes of its keyspaces, pass only --backup ${summary.name}`;
+    throw error instanceof BackupError
+      ? new BackupError(advice, error)
+      : new MatrixError(code, advice);
+  });
+  return imports.sort((a, b) => (a.keyspace.name < b.keyspace.name ? -1 : 1));
+}
+
+async function findBegun(job: Job): Promise<Map<string, Choice>> {
+  const listed = await callWithRetries(job, {
+    action: 'list the keyspaces',
+    call: async (call) => (await job.keyspaces?.list(call)) ?? [],
+  });
+  const begun = new Map<string, Choice>();
+  for (const { name, source } of listed) {
+    const choice = choiceIn(source, undefined);
+    if (choice !== undefined && source.startsWith(`keyspace ${name} `)) begun.set(name, choice);
+  }
+  return begun;
+}
+
+async function findChoice(job: Job, keyspace: string, { name, revision }: Choice): Promise<Found> {
+  if (revision === undefined) return { name, moment: undefined };
+  return { name, moment: await findMoment(job, { keyspace, name, moment: { revision } }) };
+}
+
+/** Undefined if the keyspace was deleted before the cluster's backup, or has no backup. */
+async function findNewer(
+  job: Job,
+  keyspace: string,
+  listing: BackupList,
+): Promise<Found | undefined> {
+  const { summary, keyspaces } = job.manifest;
+  const existed =
+    keyspaces.some(({ name }) => name === keyspace) || summary.missingKeyspaces?.includes(keyspace);
+  const latest = await findLatest(job, { keyspace, listing }).catch((error: unknown) => {
+    if (hasCode(error, 'NOT_FOUND') && !(error instanceof BackupError)) return undefined;
+    throw error;
+  });
+  if (latest?.at === undefined || (!existed && latest.at < summary.takenAt)) return undefined;
+  if (latest.name !== summary.name) {
+    const changes = latest.moment === undefined ? '' : ' and its changes';
+    const text = `Taking keyspace ${keyspace} as of ${formatTime(latest.at)}, from backup ${latest.name}${changes}`;
+    notify(job, text);
+  }
+  return latest;
+}

@@ -1,0 +1,62 @@
+// The retention of a continuous backup: it keeps what a restore to any moment of its window needs,
+// however many full backups that takes. Times are followed times (see `Continuity`).
+
+import { asResult, BackupError } from '../backup-error.ts';
+import { type BackupContext, notify } from '../context.ts';
+import { type FollowedBase, followedBasesOf } from '../format/base.ts';
+import type { BackupSummary } from '../format/manifest.ts';
+import { isIntact, listChunks } from '../location/chunks.ts';
+import { readManifest } from '../location/manifests.ts';
+import { forEachConcurrently } from '../tasks/task-group.ts';
+import { instanceOf } from './cluster-instances.ts';
+
+const READS_MAX = 8;
+
+/** The full backups that one schedule has taken of one keyspace of one cluster. */
+export interface Series {
+  /** Oldest first. */
+  readonly bases: readonly FollowedBase[];
+  readonly windowStart: number;
+  readonly deletedAt?: number | undefined;
+}
+
+/** Without a follower, each window ends at the newest backup, which is the last time known. */
+export function seriesIn(backups: readonly BackupSummary[], keep: number): Series[] {
+  const groups = Map.groupBy(
+    followedBasesOf(backups),
+    ({ name, backup }) => `${name} ${instanceOf(backup)} ${backup.schedule ?? ''}`,
+  );
+  return Array.from(groups.values()).flatMap((bases) =>
+    bases
+      .slice(-1)
+      .map((last) => ({ bases, windowStart: last.followedMs - keep * last.fullEveryMs })),
+  );
+}
+
+/** Returns the names of the backups that no moment of a window needs. */
+export async function findExpired(
+  context: BackupContext,
+  series: readonly Series[],
+): Promise<string[]> {
+  const expired: string[] = [];
+  let chunks: ReturnType<typeof listChunks> | undefined;
+  const canBeRestored = async ({ backup: { name } }: FollowedBase): Promise<boolean> => {
+    const manifest = await readManifest(context, name).catch(asResult);
+    chunks ??= listChunks(context);
+    const stored = await chunks;
+    if (!(manifest instanceof BackupError) && isIntact(manifest, stored)) return true;
+    notify(context, `Backup ${name} replaces no older one, because it is damaged`);
+    return false;
+  };
+  const tasks = { items: series, tasksMax: READS_MAX, signal: context.signal };
+  await forEachConcurrently(tasks, async ({ bases, windowStart, deletedAt = Infinity }) => {
+    const before = bases.filter(({ followedMs }) => followedMs <= windowStart);
+    // The start of the window is restored from the last intact backup before it.
+    for (let needed = deletedAt > windowStart; needed; ) {
+      const last = before.pop();
+      needed = last !== undefined && before.length > 0 && !(await canBeRestored(last));
+    }
+    expired.push(...before.map(({ backup }) => backup.name));
+  });
+  return expired;
+}

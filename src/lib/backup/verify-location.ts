@@ -1,0 +1,95 @@
+// Checks the backups of a location. It continues after a bad one, because the user needs to know
+// which are good.
+
+import { MatrixError } from '../kernel/errors.ts';
+import { asResult, BackupError } from './backup-error.ts';
+import { type BackupContext, notify, startProgress } from './context.ts';
+import { basesOf } from './format/base.ts';
+import type { BackupSummary } from './format/manifest.ts';
+import { manifestObject, timelinePrefix } from './format/object-names.ts';
+import { listBackups } from './list-backups.ts';
+import { sizeOf } from './location/chunks.ts';
+import { readManifest, type UnreadableBackup } from './location/manifests.ts';
+import { instanceOf } from './retention/cluster-instances.ts';
+import { listTimelines } from './retention/prune-changes.ts';
+import { forEachConcurrently } from './tasks/task-group.ts';
+import { type VerifiedBackup, verifyBackup } from './verify-backup.ts';
+
+/** Only for backups of single keyspaces, whose many small segments make each wait a lot. */
+const BACKUPS_MAX = 4;
+
+export interface Findings {
+  /** Oldest first. */
+  readonly intact: readonly VerifiedBackup[];
+  readonly failed: readonly FailedBackup[];
+}
+
+export interface FailedBackup extends UnreadableBackup {
+  /** Absent for a backup of a whole cluster, and if the manifest is unreadable. */
+  readonly keyspaces?: readonly string[] | undefined;
+}
+
+/** Without `isAll`, it leaves out the scheduled backups of which everything has a newer copy. */
+export async function verifyLocation(
+  options: BackupContext & { readonly isAll?: boolean },
+): Promise<Findings> {
+  const { backups, unreadable } = await listBackups(options);
+  if (backups.length + unreadable.length === 0) {
+    throw new MatrixError('NOT_FOUND', `${options.store.location} has no backups`);
+  }
+  const chosen = options.isAll === true ? backups : await restorableOf(options, backups);
+  const intact: VerifiedBackup[] = [];
+  const failed: FailedBackup[] = [...unreadable];
+  const advance = startProgress(options, sizeOf(chosen));
+  const shared = { backups, advance, intactChunks: new Set<string>() };
+  const tasksMax = chosen.every(({ onlyKeyspaces }) => onlyKeyspaces) ? BACKUPS_MAX : 1;
+  const tasks = { items: chosen, tasksMax, signal: options.signal };
+  await forEachConcurrently(tasks, async ({ name, onlyKeyspaces }, signal) => {
+    try {
+      intact.push(await verifyBackup({ ...options, name, shared, signal }));
+    } catch (error) {
+      const isDamage =
+        error instanceof BackupError && ['corrupt', 'missing'].includes(error.reason);
+      if (!isDamage) throw error;
+      const isPruned = error.reason === 'missing' && error.object === manifestObject(name);
+      if (isPruned) notify(options, `Skipping backup ${name}, which was deleted meanwhile`);
+      else failed.push({ name, error, keyspaces: onlyKeyspaces?.map((one) => one.name) });
+    }
+  });
+  // Every listed backup was pruned meanwhile, in favor of a newer one, so list again.
+  if (intact.length + failed.length === 0) return await verifyLocation(options);
+  const byName = (a: { name: string }, b: { name: string }): number => (a.name < b.name ? -1 : 1);
+  return { intact: intact.sort(byName), failed: failed.sort(byName) };
+}
+
+/** Those that changes continue, and each schedule's newest copy of every part of a cluster. */
+async function restorableOf(
+  context: BackupContext,
+  backups: readonly BackupSummary[],
+): Promise<BackupSummary[]> {
+  const timelines = new Set((await listTimelines(context)).map(timelinePrefix));
+  const isContinued = (backup: BackupSummary): boolean =>
+    backup.continuous !== undefined ||
+    basesOf([backup]).some((base) => timelines.has(timelinePrefix(base)));
+  const seen = new Set<string>();
+  const chosen: BackupSummary[] = [];
+  for (const backup of backups.toReversed()) {
+    const parts = await partsOf(context, backup);
+    const owner = JSON.stringify([instanceOf(backup), backup.schedule, !backup.continuous]);
+    const before = seen.size;
+    for (const part of parts) seen.add(`${owner} ${part}`);
+    if (seen.size > before || isContinued(backup)) chosen.unshift(backup);
+  }
+  return chosen;
+}
+
+/** A backup of a whole cluster names its keyspaces only in the body. */
+async function partsOf(context: BackupContext, backup: BackupSummary): Promise<string[]> {
+  const { name, keyspaces, onlyKeyspaces } = backup;
+  if (onlyKeyspaces !== undefined) return onlyKeyspaces.map((one) => one.name);
+  if (keyspaces === undefined) return [''];
+  const manifest = await readManifest(context, name).catch(asResult);
+  // An unreadable backup is a part of its own, so that it is verified and reported.
+  if (manifest instanceof BackupError) return [`/${name}`];
+  return ['', ...manifest.keyspaces.map((one) => one.name)];
+}
