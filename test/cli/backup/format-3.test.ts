@@ -31,8 +31,7 @@ test('the stored backup of format 3 has its keyspace', async (t) => {
   const { chunks, leaseChunks, ...settings } = must(keyspaces[0], 'It has a keyspace');
   assert.deepEqual(settings, {
     name: 'app',
-    quotaBytes: 2 ** 26,
-    retentionMs: 60_000,
+    config: { quotaBytes: 2 ** 26, retentionMs: 60_000 },
     revision: 11,
   });
   assert.deepEqual(decodeKeyspaceLeases(await contentOf(leaseChunks)), [

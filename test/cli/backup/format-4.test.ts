@@ -21,6 +21,6 @@ test('the stored backup of format 4 has the request limits of its keyspace', asy
   const [clock, random] = [new SystemClock(), new SystemRandom()];
   const store = new DirectoryStore({ path, random });
   const { keyspaces } = await openBackup({ store, clock, random });
-  const expected = { name: 'app', maxRequestBytes: 2 ** 22, maxTxnOps: 200 };
+  const expected = { name: 'app', config: { maxRequestBytes: 2 ** 22, maxTxnOps: 200 } };
   assert.partialDeepStrictEqual(keyspaces, [expected]);
 });
