@@ -11,6 +11,7 @@ import { type CommandContext, endpointsOf, printJson } from '../command-context.
 import { warnAfterImport } from '../keyspace/full-warning.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
 import { keyspacesOf } from '../keyspace/keyspace-options.ts';
+import { httpChangeService } from './http-changes.ts';
 import { liveClusterId } from './live-cluster.ts';
 import type { CommandResult } from './result-file.ts';
 import type { StorageOptions } from './storage-options.ts';
@@ -61,6 +62,7 @@ async function restore(options: KeyspaceOptions, context: CommandContext): Promi
     return restoreKeyspace({
       ...session,
       keyspaces: httpKeyspaceService(target, session.clock),
+      changes: httpChangeService(target, session.clock),
       keyspace,
       as,
       name: options.backup,

@@ -232,6 +232,23 @@ test('a restore without a moment has every saved change, also that of a cluster'
   );
 });
 
+test('a keyspace that was created again is not replaced with its own empty backup', async (t) => {
+  const world = await start(t);
+  const follower = await world.follow();
+  await world.write('lost');
+  await world.remove('k');
+  await world.create('k');
+  await world.cluster.run(SAVED_MS);
+  const [lost, empty] = (await world.backups()).map(({ name }) => name);
+  const text = new RegExp(`--backup ${lost} for .* --backup ${empty}`);
+  await assert.rejects(world.restoreOne({ replace: true }), { code: 'INVALID_ARGUMENT', text });
+  await world.restoreOne({ replace: true, name: lost, moment: 'latest' });
+  await world.cluster.run(SAVED_MS);
+  await follower.stop();
+  await world.restoreOne({ replace: true });
+  assert.deepEqual(await world.pairs(), ['key=lost']);
+});
+
 test('each moment has its settings and users, without another full backup', async (t) => {
   const world = await start(t);
   const { follow, cluster, context, now } = world;

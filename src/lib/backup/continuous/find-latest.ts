@@ -10,14 +10,15 @@ import { defaultBackupName, type Wanted } from '../default-backup.ts';
 import { type Base, basesOf, followedBasesOf } from '../format/base.ts';
 import type { BackupSummary } from '../format/manifest.ts';
 import { CHANGES, timelinePrefix } from '../format/object-names.ts';
-import { listBackups } from '../list-backups.ts';
+import type { BackupList } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
 import { listSegments } from '../location/segments.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { checkKey, type Moment, momentIn } from './moment.ts';
 import { chainFrom, periodsOf } from './periods.ts';
 
-export interface LatestQuery extends Pick<Wanted, 'preferredClusterId' | 'listing'> {
+export interface LatestQuery extends Pick<Wanted, 'preferredClusterId'> {
+  readonly listing: BackupList;
   readonly keyspace: string;
   /** The backup to start from. */
   readonly name?: string | undefined;
@@ -45,9 +46,8 @@ interface Candidate extends Found {
 }
 
 export async function findLatest(context: BackupContext, query: LatestQuery): Promise<Latest> {
-  const { keyspace } = query;
-  const listing = query.listing ?? (await listBackups(context));
-  const name = query.name ?? (await defaultBackupName(context, { ...query, listing }));
+  const { keyspace, listing } = query;
+  const name = query.name ?? (await defaultBackupName(context, query));
   const chosen = listing.backups.find((backup) => backup.name === name);
   // Opening the backup reports why it is not listed.
   if (chosen === undefined) return { name, moment: undefined, at: undefined, isFollowed: true };

@@ -1,6 +1,7 @@
 // Restores one keyspace into a running cluster: as a backup has it, or at a later moment, and under
 // a free name or in place. Running it again resumes it.
 
+import type { ChangeService } from '../../api/keyspace/change-service.ts';
 import type { KeyspaceSettings, KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
 import { requestLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { checkRestoreId } from '../../api/keyspace/restore-ids.ts';
@@ -14,6 +15,7 @@ import type { Moment } from '../continuous/moment.ts';
 import type { ReplayOptions } from '../continuous/replay.ts';
 import type { Wanted } from '../default-backup.ts';
 import { chunksOfKeyspace, type KeyspaceSummary, summarizeKeyspace } from '../format/manifest.ts';
+import { listBackups } from '../list-backups.ts';
 import { checkPresent, sizeOf } from '../location/chunks.ts';
 import { type ReaderLockOptions, withLockedBackup } from '../location/reader-lock.ts';
 import { cancellable } from '../tasks/cancellation.ts';
@@ -29,6 +31,7 @@ import {
   sourceOf,
 } from './keyspace-import.ts';
 import { importAt, loadChanges } from './load-changes.ts';
+import { checkNotRecreated } from './recreated-keyspace.ts';
 import type { RestoreOptions, RestoreResult } from './restore-backup.ts';
 import { type Choice, choiceIn, hasRestored } from './restore-source.ts';
 
@@ -38,6 +41,7 @@ export interface KeyspaceRestoreOptions
     Pick<Wanted, 'preferredClusterId'>,
     Pick<ReplayOptions, 'seenBytesMax'>,
     Pick<RestoreOptions, 'target' | 'skipIfRestored' | 'dryRun'> {
+  readonly changes: ChangeService;
   /** The keyspace's name in the backup. */
   readonly keyspace: string;
   /** The keyspace's name in the cluster. Defaults to `keyspace`. */
@@ -83,7 +87,7 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
       ...options,
       name: undefined,
       defaultName: async () => {
-        found = await find(wanted);
+        found = await find(wanted, existing);
         return found.name;
       },
       // The success of a dry run must not release the backup of an unfinished restore.
@@ -117,14 +121,26 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
   });
 }
 
-async function find(options: KeyspaceRestoreOptions): Promise<Found> {
+async function find(
+  options: KeyspaceRestoreOptions,
+  existing: KeyspaceStatus | undefined,
+): Promise<Found> {
   const { keyspace, moment, name, store } = options;
   if (moment === undefined && name !== undefined) return { name, moment: undefined };
   if (typeof moment === 'object') {
     const found = await findMoment(options, { keyspace, moment, name });
     return { name: found.base.backup.name, moment: found };
   }
-  const latest = await findLatest(options, options);
+  const listing = await listBackups(options);
+  const isNeverRestored = existing?.name === keyspace && existing.source === '';
+  if (
+    name === undefined &&
+    options.replace === true &&
+    isNeverRestored &&
+    existing.phase === 'open'
+  )
+    await checkNotRecreated(options, listing);
+  const latest = await findLatest(options, { ...options, listing });
   if (moment === undefined || latest.isFollowed) return latest;
   const text = `${store.location} has no changes of keyspace ${keyspace}, which only \`mkv backup follow\` saves. Omit --at to restore its newest backup`;
   throw new MatrixError('NOT_FOUND', text);
