@@ -27,7 +27,7 @@ function unpack(format: number): string {
 async function restored(location: string, as: string, ...flags: string[]) {
   const json = async (...args: string[]) => JSON.parse(await node.ok([...args, '-o', 'json']));
   const { keyspace } = await json('restore', location, '--keyspace=tenant', '--as', as, ...flags);
-  const { keyspaces } = await json('keyspace', 'list');
+  const keyspaces = await json('keyspace', 'list');
   const { quotaBytes, keys } = keyspaces.find(({ name }: { name: string }) => name === as);
   return { revision: keyspace.revision, keys, quotaBytes };
 }
