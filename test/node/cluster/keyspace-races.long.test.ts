@@ -116,7 +116,8 @@ test('a store that missed the splits gets native keys and keyspaces by snapshots
     const { engine } = cluster.member(name).disk;
     return (await cluster.settle(engine.scan({ ...range, limit: 100, bytesMax: 1e6 }))).entries;
   };
-  assert.equal((await recordsOf('n3')).length, 12);
+  // Six changes, their values, and the epochs.
+  assert.equal((await recordsOf('n3')).length, 13);
   assert.deepEqual(await recordsOf('n3'), await recordsOf('n1'));
   await native.lead('n3', 'z');
   assert.equal(await cluster.read('n3', 'z'), '5');

@@ -1,5 +1,5 @@
 // At the end of a run, a keyspace stores only what its state can reach: no deletion or trim is
-// unfinished, its leases have ended, and a deleted keyspace has no records.
+// unfinished, its leases have ended, and a deleted keyspace has only its epochs.
 
 import { toHex } from '../../../src/lib/kernel/bytes.ts';
 import type { ShardId } from '../../../src/lib/kernel/ids.ts';
@@ -25,7 +25,7 @@ export async function inspectKeyspace(
   disk: Engine,
   { id }: { readonly id: ShardId },
 ): Promise<Inspection | undefined> {
-  const { state, leases, revisions } = await loadKeyspace(disk, id);
+  const { state, leases, revisions, epochs } = await loadKeyspace(disk, id);
   const where = `The keyspace of shard ${id} on ${machine}`;
   if (state.phase === KeyspacePhase.DELETING)
     return { type: 'unfinished', reason: `${where} is being deleted` };
@@ -47,6 +47,7 @@ export async function inspectKeyspace(
     toHex(records.changeKey(CHANGE, change)),
     ...(change.valueBytes > 0 ? [toHex(records.changeKey(VALUE, change))] : []),
   ]);
+  if (epochs.length > 0) expected.push(toHex(new Records(id).epochsKey()));
   const stored = (await readKeys(disk, historyRange(id))).map(({ key }) => toHex(key));
   const odd =
     stored.find((key) => !expected.includes(key)) ?? expected.find((key) => !stored.includes(key));
