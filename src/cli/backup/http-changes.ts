@@ -4,12 +4,10 @@ import {
   type ChangeService,
   decodeChangePage,
   KEYSPACE_HEAD,
-  ZERO_EPOCH,
 } from '../../lib/api/keyspace/change-service.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { WaitLimit } from '../../lib/kernel/budget.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
-import { MatrixError } from '../../lib/kernel/errors.ts';
 import { checked } from '../../lib/kernel/json-shape.ts';
 import { decode, decodeJson } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
@@ -33,12 +31,7 @@ export function httpChangeService(target: Target, clock: Pick<Clock, 'now'>): Ch
     read: async ({ name, from, lastRevision, epoch }, limit) => {
       const query = `revision=${from.revision}&skip=${from.subRevision}&last=${lastRevision}`;
       const check = epoch === undefined ? '' : `&epoch=${encodeURIComponent(epoch)}`;
-      const body = await get(name, `changes?${query}${check}`, limit).catch((error: unknown) => {
-        // A rolling upgrade can send the call to a node of 0.2.0, which has only the zero epoch.
-        if (!MatrixError.from(error).text.startsWith('Unknown parameter')) throw error;
-        if (epoch === ZERO_EPOCH.id) return get(name, `changes?${query}`, limit);
-        throw new MatrixError('HISTORY_GONE', `Keyspace ${name} has no epoch ${epoch}`);
-      });
+      const body = await get(name, `changes?${query}${check}`, limit);
       return decode(() => decodeChangePage(body));
     },
   };
