@@ -89,7 +89,11 @@ export class ContinuousBackup {
       slots: new Slots(UPLOADS_MAX),
     };
     await fullBackups.refresh();
-    await checkAccess(options);
+    // A keyspace that has backups here was deleted and not mistyped, and those must still expire.
+    await checkAccess(options).catch((error: unknown) => {
+      const hasBackups = options.only?.some((name) => fullBackups.bases.has(name));
+      if (!hasBackups || MatrixError.from(error).code !== 'NOT_FOUND') throw error;
+    });
     const task = (action: string, delayMsMax = 0): RepeatedTask =>
       new RepeatedTask(options, { action, delayMsMax });
     const [discovery, listing] = [task('list the keyspaces'), task('list the backups')];
