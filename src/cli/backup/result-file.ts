@@ -14,6 +14,8 @@ const MISSING_NAMES_MAX = 10;
 export interface CommandResult {
   /** Of a restore that had finished earlier, at most the backup's name may be known. */
   readonly backup: Partial<BackupSummary>;
+  /** How far back the backup's schedule reaches. */
+  readonly oldestTakenAt?: number | undefined;
   readonly uploadedBytes?: number;
   readonly pauseMs?: number;
   readonly outcome?: RestoreResult['outcome'];
@@ -36,7 +38,16 @@ export async function withResultFile<Result extends CommandResult>(
     missingNativeKeys: result.backup.missingNativeKeys,
   };
   const restored = keyspace && { revision: keyspace.revision, restoredKeys: keyspace.keys };
-  const json = { ...summary, uploadedBytes, pauseMs, outcome, ...restored, ...missing };
+  const oldestTakenAt = result.oldestTakenAt && formatTime(result.oldestTakenAt);
+  const json = {
+    ...summary,
+    oldestTakenAt,
+    uploadedBytes,
+    pauseMs,
+    outcome,
+    ...restored,
+    ...missing,
+  };
   await writeResult(path, json);
   return result;
 }

@@ -4,7 +4,9 @@ import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { BackupOptions, BackupResult } from '../../lib/backup/create/backup-steps.ts';
 import { createBackup } from '../../lib/backup/create/create-backup.ts';
 import { createKeyspaceBackup } from '../../lib/backup/create/create-keyspace-backup.ts';
+import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
 import { type PruneResult, pruneBackups } from '../../lib/backup/prune-backups.ts';
+import { mayBeSameCluster } from '../../lib/backup/retention/cluster-instances.ts';
 import { defaultScheduleOf } from '../../lib/backup/retention/keep-newest.ts';
 import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
@@ -60,7 +62,10 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
         terminal.out(describeCreated(created, session.store.location));
         if (pruned !== undefined) printPruned(terminal, pruned);
       }
-      return created;
+      return {
+        ...created,
+        oldestTakenAt: pruned?.kept.find((one) => isPeer(one, backup))?.takenAt,
+      };
     });
   });
   const missing = describeMissing(backup);
@@ -111,6 +116,18 @@ async function prune(
     const text = `Backup ${name} is complete, but pruning failed: ${reason}`;
     throw new CliError('failed', text, 'PRUNE_FAILED');
   }
+}
+
+/** Whether an earlier backup is of the same schedule and cluster, and lacks nothing. */
+function isPeer(earlier: BackupSummary, backup: BackupSummary): boolean {
+  const scopeOf = ({ onlyKeyspaces }: BackupSummary): string | undefined =>
+    onlyKeyspaces?.map(({ name }) => name).join();
+  return (
+    earlier.schedule === backup.schedule &&
+    mayBeSameCluster(earlier, backup) &&
+    scopeOf(earlier) === scopeOf(backup) &&
+    describeMissing(earlier) === undefined
+  );
 }
 
 function describeCreated(created: Created, location: string): string {
