@@ -2,24 +2,18 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { PAUSE_MS_MAX } from '../../lib/backup/api/snapshot-service.ts';
-import {
-  type HostPort,
-  parseDuration,
-  parseHostPort,
-  parseSize,
-} from '../../lib/kernel/quantity.ts';
+import { type HostPort, parseDuration, parseHostPort } from '../../lib/kernel/quantity.ts';
 import type { CommandContext } from '../command-context.ts';
 import {
   addLocation,
   keepOption,
   keyFileOption,
   optionsOf,
+  parseInterval,
+  parseRate,
   resultFileOption,
   scheduleOption,
 } from './storage-options.ts';
-
-/** The lowest `--rate`, which also rejects a number whose unit was forgotten. */
-const RATE_BYTES_MIN = 10_000;
 
 const OWNER = 'name the schedule, which prunes only its own backups (env: MKV_SCHEDULE)';
 
@@ -50,9 +44,15 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
       const { runCreate } = await import('./run-create.ts');
       await runCreate(optionsOf(command), context);
     });
-  addLocation(backup.command('follow'))
+  addLocation(backup.command('follow'), '[location]')
     .description('save the changes of keyspaces continuously, for a restore to any moment')
     .addOption(keyspacesOption('follow only this keyspace'))
+    .addOption(
+      new Option(
+        '--targets <file>',
+        'follow into the several locations of this JSON file',
+      ).conflicts(['keyspace', 'keyFile', 's3Endpoint']),
+    )
     .addOption(
       keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
     )
@@ -65,9 +65,10 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .addOption(scheduleOption(OWNER))
     .addOption(rateOption('bytes that each full backup reads per second, or unlimited'))
     .addOption(
-      new Option('--metrics-listen <host:port>', 'serve Prometheus metrics at /metrics').argParser(
-        parseAddress,
-      ),
+      new Option(
+        '--metrics-listen <host:port>',
+        'serve Prometheus metrics at /metrics, and what is saved at /coverage',
+      ).argParser(parseAddress),
     )
     .addHelpText('after', FOLLOW_HELP)
     .action(async (_location: string, _options: unknown, command: Command) => {
@@ -158,6 +159,12 @@ or Ctrl-C. After a restart it continues where the location ends. \`mkv restore -
 returns a keyspace to any covered moment. With authentication, it needs the permission for each
 keyspace, and without --keyspace also monitor.
 
+With --targets, one process gives keyspaces their own locations, keys and retention. A target that
+fails is retried and stops no other, and a changed key or credentials file applies by itself:
+  {"targets": [{"name": "a", "location": "s3://bucket-a", "keyspaces": ["tenant-a"]}]}
+A target may have keyFile, keep, fullEvery, rate and schedule, and s3 with endpoint, region, caBundle
+and credentialsDirectory, which holds the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+
 Examples:
   mkv backup follow /var/backups/matrixkv --keep 7 --metrics-listen 127.0.0.1:9090
   mkv backup follow s3://backups/tenant-a --keyspace tenant-a --key-file backup.key`;
@@ -211,12 +218,6 @@ function rateOption(description: string): Option {
   return new Option('--rate <size>', description).argParser(parseRate).default(50_000_000, '50MB');
 }
 
-function parseInterval(text: string): number {
-  const milliseconds = parseDuration(text);
-  if (milliseconds !== undefined && milliseconds >= 10_000) return milliseconds;
-  throw new InvalidArgumentError('Use a duration of at least 10s, such as 6h.');
-}
-
 function parseAddress(text: string): HostPort {
   const address = parseHostPort(text);
   if (address !== undefined) return address;
@@ -227,13 +228,6 @@ function parseGrace(text: string): number {
   const milliseconds = parseDuration(text);
   if (milliseconds !== undefined) return milliseconds;
   throw new InvalidArgumentError('Use a duration such as 0s or 12h.');
-}
-
-function parseRate(text: string): number {
-  if (text.toLowerCase() === 'unlimited') return Number.POSITIVE_INFINITY;
-  const bytes = parseSize(text.replace(/\/s$/, ''));
-  if (bytes !== undefined && bytes >= RATE_BYTES_MIN) return bytes;
-  throw new InvalidArgumentError('Use a size of at least 10kB, such as 50MB, or unlimited.');
 }
 
 function parsePause(text: string): number {

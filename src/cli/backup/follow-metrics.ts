@@ -1,7 +1,8 @@
-// The Prometheus metrics of `mkv backup follow`, and their HTTP server.
+// The Prometheus metrics of `mkv backup follow`, and the HTTP server for them and for its coverage.
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { COVERAGE_PATH, type TargetCoverage } from '../../lib/api/follow-targets.ts';
 import { formatHostPort, type HostPort } from '../../lib/kernel/quantity.ts';
 import type { MetricTable } from '../../lib/telemetry/metric-table.ts';
 import { MetricValues } from '../../lib/telemetry/metric-values.ts';
@@ -24,13 +25,17 @@ export const FOLLOW_METRICS: MetricTable = {
 
 export async function serveMetrics(
   address: HostPort,
-  lagsMs: () => ReadonlyMap<string, number>,
+  coverage: () => readonly TargetCoverage[],
 ): Promise<Disposable> {
   const server = createServer(({ url = '' }, response) => {
-    if (url.split('?')[0] !== '/metrics') response.writeHead(404).end();
+    const [path] = url.split('?');
+    if (path === COVERAGE_PATH) {
+      response.setHeader('content-type', 'application/json');
+      response.end(JSON.stringify({ targets: coverage() }));
+    } else if (path !== '/metrics') response.writeHead(404).end();
     else {
       response.setHeader('content-type', METRICS_CONTENT_TYPE);
-      renderMetrics(lagsMs()).then(
+      renderMetrics(lagsOf(coverage())).then(
         (text) => response.end(text),
         () => response.destroy(),
       );
@@ -52,4 +57,13 @@ export function renderMetrics(lagsMs: ReadonlyMap<string, number>): Promise<stri
   for (const [keyspace, ms] of lagsMs) metrics.gauge(LAG, Math.round(ms) / 1000, { keyspace });
   metrics.gauge(KEYSPACES, lagsMs.size);
   return renderSamples(metrics.samples());
+}
+
+/** A keyspace that several targets follow has the lag of the slowest. */
+function lagsOf(targets: readonly TargetCoverage[]): ReadonlyMap<string, number> {
+  const lagsMs = new Map<string, number>();
+  for (const { name, lagMs } of targets.flatMap(({ keyspaces = [] }) => keyspaces)) {
+    lagsMs.set(name, Math.max(lagMs, lagsMs.get(name) ?? 0));
+  }
+  return lagsMs;
 }

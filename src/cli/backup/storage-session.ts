@@ -54,7 +54,7 @@ export async function withStorage<Value>(
   const parts = { clock, random: context.random, signal: interrupts.stop, progress, onProgress };
   let store: ObjectStore | undefined;
   try {
-    store = await openStore(invocation, parts);
+    store = await openStore({ ...invocation, ...options, environment: context.environment }, parts);
     return await Promise.race([work({ ...parts, store, key }), forced.promise]);
   } catch (error) {
     throw toCliError(error, interrupts.stop);
@@ -108,23 +108,25 @@ function reportTo(progress: Progress, clock: Clock): (event: ProgressEvent) => v
   };
 }
 
-async function openStore(
-  { options, context, creates = false }: Invocation,
-  { clock, random, signal, onProgress }: Omit<StorageSession, 'store'>,
+export async function openStore(
+  options: Pick<StorageOptions, 'location' | 's3Endpoint'> &
+    Pick<Invocation, 'creates'> &
+    Pick<CommandContext, 'environment'>,
+  { clock, random, signal, onProgress }: Omit<BackupContext, 'store'>,
 ): Promise<ObjectStore> {
   const location = parseLocation(options.location);
   if (location.type === 'directory') {
     if (options.s3Endpoint !== undefined) {
       throw usageError('--s3-endpoint needs a location of the form s3://BUCKET[/PREFIX]');
     }
-    if (!creates) await requireDirectory(location.path);
+    if (!options.creates) await requireDirectory(location.path);
     return new DirectoryStore({ path: location.path, random });
   }
   const { bucket, prefix } = location;
   const settings = {
     bucket,
     prefix,
-    ...(await readS3Environment(context.environment, options.s3Endpoint)),
+    ...(await readS3Environment(options.environment, options.s3Endpoint)),
   };
   const onRetry = ({ text }: { readonly text: string }): void =>
     onProgress?.({ type: 'notice', message: `Warning: ${text}. Retrying` });
