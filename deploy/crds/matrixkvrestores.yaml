@@ -173,17 +173,17 @@ spec:
                 keyspace:
                   type: string
                   maxLength: 58
-                  description: Restores only this keyspace of the backup, while the cluster serves.
+                  description: Restores only this keyspace of the backup, while the cluster serves. NAMESPACE/NAME stands for the keyspace of that MatrixKVKeyspace.
                   x-kubernetes-validations:
-                    - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                      message: 'must be the name of a keyspace'
+                    - rule: self.matches('^([a-z0-9][-a-z0-9]*/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: 'must be the name of a keyspace, or NAMESPACE/NAME of a MatrixKVKeyspace'
                 as:
                   type: string
                   maxLength: 58
                   description: Restores the keyspace under this name instead of its own.
                   x-kubernetes-validations:
-                    - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                      message: 'must be the name of a keyspace'
+                    - rule: self.matches('^([a-z0-9][-a-z0-9]*/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: 'must be the name of a keyspace, or NAMESPACE/NAME of a MatrixKVKeyspace'
                 # No default, because that would change the spec of existing resources, and replace their Jobs.
                 replace: {type: boolean, description: 'Replaces the content of the keyspace if it exists. Its settings, Service and certificates stay.'}
                 at:

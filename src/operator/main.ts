@@ -73,7 +73,8 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     },
   });
   const events = new EventRecorder({ ...common, api, identity: config.lease.identity });
-  const database = new DatabaseClient(httpFetch(clock));
+  const fetch = httpFetch(clock);
+  const database = new DatabaseClient(fetch);
   const controller = new Controller({
     ...common,
     ...config,
@@ -82,7 +83,16 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     events,
     database,
   });
-  const backups = new BackupOperator({ ...common, ...config, api, namespaces, events, gauges });
+  const backups: BackupOperator = new BackupOperator({
+    ...common,
+    ...config,
+    api,
+    namespaces,
+    events,
+    gauges,
+    fetch,
+    onChange: (cluster, keyspace) => keyspaces.backupsChanged(cluster, keyspace),
+  });
   const keyspaces = new KeyspaceOperator({
     ...common,
     api,
@@ -92,6 +102,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     gauges,
     readCluster: (key) => watches.get(KINDS.cluster, key),
     observeCluster: (key) => controller.observe(key),
+    backedUpOf: (resource) => backups.backedUpOf(resource),
   });
   const health = new Health({ clock, observer, caches: watches.caches, lease });
   const server = await startHealthServer({

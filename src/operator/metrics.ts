@@ -15,6 +15,8 @@ export const CERTIFICATE_EXPIRY = 'matrixkv_operator_certificate_expiry_timestam
 export const BACKUP_CONDITION = 'matrixkv_operator_backup_condition';
 export const BACKUP_TIME = 'matrixkv_operator_backup_last_success_timestamp_seconds';
 export const BACKUP_SIZE = 'matrixkv_operator_backup_last_size_bytes';
+export const BACKUP_DAMAGED = 'matrixkv_operator_backup_damaged';
+export const VERIFICATION_TIME = 'matrixkv_operator_backup_last_verification_timestamp_seconds';
 export const KEYSPACE_READY = 'matrixkv_operator_keyspace_ready';
 export const UNAVAILABLE_WATCHES = 'matrixkv_operator_backup_watches_unavailable';
 
@@ -87,8 +89,11 @@ export const OPERATOR_METRICS: MetricTable = {
   },
   [BACKUP_CONDITION]: {
     type: 'gauge',
-    help: 'The conditions of each MatrixKVBackup: 1 for True, 0 for False.',
-    labels: { ...BACKUP_LABELS, type: ['Ready', 'Stale', 'Stalled', 'Incomplete'] },
+    help: 'The conditions of each MatrixKVBackup: 1 for True, 0 for False, -1 for Unknown.',
+    labels: {
+      ...BACKUP_LABELS,
+      type: ['Ready', 'Stale', 'Stalled', 'Incomplete', 'Verified', 'PruningPaused'],
+    },
   },
   [BACKUP_TIME]: {
     type: 'gauge',
@@ -98,6 +103,16 @@ export const OPERATOR_METRICS: MetricTable = {
   [BACKUP_SIZE]: {
     type: 'gauge',
     help: 'Size of the last successful backup.',
+    labels: BACKUP_LABELS,
+  },
+  [BACKUP_DAMAGED]: {
+    type: 'gauge',
+    help: 'Whether the last verification found damaged or missing backups (1) or not (0). Absent until there is one.',
+    labels: BACKUP_LABELS,
+  },
+  [VERIFICATION_TIME]: {
+    type: 'gauge',
+    help: 'When a verification last reached a result. Absent until there is one.',
     labels: BACKUP_LABELS,
   },
   [UNAVAILABLE_WATCHES]: {

@@ -6,6 +6,7 @@ import type { Clock } from '../../lib/kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { clusterNameOf } from '../cluster/spec-fields.ts';
 import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
+import type { Fetch } from '../database/database-client.ts';
 import type { OwnerAdmissions } from '../execute/admissions.ts';
 import { applyStatus, deleteObject, hasStatus, writeObject } from '../execute/object-writer.ts';
 import {
@@ -16,17 +17,21 @@ import {
   type ObjectKey,
 } from '../kube/kube-client.ts';
 import { keyOf } from '../kube/object-key.ts';
-import type { ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
+import type { ConfigMap, KubeObject, Pod, Secret } from '../kube/objects.ts';
 import { kindOf } from '../kube/resource-paths.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
+import type { Finding } from '../status/finding.ts';
 import { eventsOf } from './backup-events.ts';
-import type { BackupPlan, BackupWorld, ObjectPatch } from './backup-world.ts';
+import { type BackupPlan, type BackupWorld, isTenantOf, type ObjectPatch } from './backup-world.ts';
+import { runningPodIn } from './follower-process.ts';
 import { usesTls } from './mkv-pod.ts';
 import {
   clientSecretName,
   isWorkloadOf,
+  LOCATION_ANNOTATION,
   labelsOf,
+  selectorFor,
   tenantNameOf,
   workloadKindOf,
   workloadName,
@@ -35,13 +40,23 @@ import { nodeImageOf, pullSecretsIn } from './node-image.ts';
 import { planBackup } from './plan-backup.ts';
 import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
-import { isContinuous, keyspaceNameOf, type Resource } from './resources.ts';
+import { type Report, readReports } from './reports/read-report.ts';
+import type { Reports } from './reports/reports.ts';
+import { isContinuous, isPooled, keyspaceNameOf, locationOf, type Resource } from './resources.ts';
 import { receiptName } from './restore-receipt.ts';
+import { observeVerification } from './verification/observe-verification.ts';
+import { withVerification } from './verification/plan-verification.ts';
 
 export interface BackupControllerOptions {
   readonly clock: Clock;
   readonly kube: KubeClient;
   readonly admissions: OwnerAdmissions;
+  readonly fetch: Fetch;
+  readonly reports: Reports;
+  /** The objects of all backups and restores, from the informer caches. */
+  readonly cached: (kind: Kind) => readonly KubeObject[];
+  /** Whether the shared pod of a backup runs. Undefined until its pool has seen the spec. */
+  readonly poolProcessOf: (backup: Resource) => Finding | undefined;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly imageRepository: string;
   readonly platformAssignsUserIds: boolean;
@@ -57,6 +72,9 @@ type Observed = Pick<
   | 'tenant'
   | 'certificatesHash'
   | 'receipt'
+  | 'report'
+  | 'siblings'
+  | 'verification'
 >;
 
 /** Returns undefined if the resource was deleted. Garbage collection then removes its objects. */
@@ -69,7 +87,11 @@ export async function reconcileResource(
   const withManagedFields = kind === KINDS.restore;
   const resource: Resource | undefined = await kube.get(kind, key, { withManagedFields });
   if (resource === undefined || resource.metadata.deletionTimestamp !== undefined) return undefined;
-  const planAnyBackup = isContinuous(resource) ? planContinuous : planBackup;
+  const poolProcess = options.poolProcessOf(resource);
+  // The pool requeues the resource.
+  if (isPooled(resource) && poolProcess === undefined) {
+    return { status: resource.status ?? {}, requeueAfterMs: undefined };
+  }
   const plan = kind === KINDS.backup ? planAnyBackup : planRestore;
   let world: BackupWorld = {
     resource,
@@ -78,6 +100,7 @@ export async function reconcileResource(
     jobs: [],
     pods: [],
     accountPullSecrets: [],
+    poolProcess,
     obstacle: '',
     imageRepository,
     platformAssignsUserIds,
@@ -94,6 +117,10 @@ export async function reconcileResource(
       await writeObject(planned.write, { kube, conflictOf, admissions });
     for (const patch of planned.patches ?? []) await applyPatch(kube, patch);
     for (const job of planned.deleteJobs ?? []) await deleteObject(kube, job);
+    const obstacle = planned.verification && (await create(planned.verification, kube));
+    if (obstacle && world.verification) {
+      planned = plan({ ...world, verification: { ...world.verification, obstacle } });
+    }
   } catch (error) {
     // The status shows a rejection, such as a missing permission. The queue retries other errors.
     if (!isRejection(error)) throw error;
@@ -103,55 +130,100 @@ export async function reconcileResource(
   return planned;
 }
 
+function planAnyBackup(world: BackupWorld): BackupPlan {
+  const plan = isContinuous(world.resource) ? planContinuous : planBackup;
+  return withVerification(plan(world), world);
+}
+
+/** Returns why the API server rejected the object, if it did. */
+async function create(object: KubeObject, kube: KubeClient): Promise<string | undefined> {
+  try {
+    await kube.create(object);
+    return undefined;
+  } catch (error) {
+    if (!isRejection(error)) throw error;
+    return error.message;
+  }
+}
+
 async function applyPatch(kube: KubeClient, { object, ...patch }: ObjectPatch): Promise<void> {
   const metadata = { ...patch.metadata, resourceVersion: object.metadata.resourceVersion };
   await kube.patch(kindOf(object), keyOf(object), { ...patch, metadata });
 }
 
-async function observe(
-  resource: Resource,
-  { kube, imageRepository }: BackupControllerOptions,
-): Promise<Observed> {
+async function observe(resource: Resource, options: BackupControllerOptions): Promise<Observed> {
+  const { kube, clock, cached } = options;
   const { namespace } = resource.metadata;
-  const labels = Object.entries(labelsOf(resource)).map((pair) => pair.join('='));
-  const where = { namespace, labelSelector: labels.join(',') };
-  const kind = workloadKindOf(resource);
+  const where = { namespace, labelSelector: selectorFor(labelsOf(resource)) };
+  const kind = isPooled(resource) ? undefined : workloadKindOf(resource);
   const tenantName = tenantNameOf(resource);
   const hasReceipt = kind === KINDS.job && keyspaceNameOf(resource) !== undefined;
-  const [cluster, workload, jobs, tenant, receipt] = await Promise.all([
+  const [cluster, workload, jobs, keyspace, receipt] = await Promise.all([
     kube.get(KINDS.cluster, { namespace, name: clusterNameOf(resource) }),
-    kube.get(kind, { namespace, name: workloadName(resource) }),
+    kind && kube.get(kind, { namespace, name: workloadName(resource) }),
     kind === KINDS.cronJob ? kube.list(KINDS.job, where) : undefined,
     tenantName ? kube.get(KINDS.keyspace, { namespace, name: tenantName }) : undefined,
     hasReceipt ? kube.get(KINDS.configMap, { namespace, name: receiptName(resource) }) : undefined,
   ]);
   // Pods are read after the Jobs, so that a finished Job's pod has its termination message.
-  const pods = await kube.list(KINDS.pod, where);
-  const name = cluster && nodeImageOf(cluster, imageRepository).serviceAccountName;
-  const account = name ? await kube.get(KINDS.serviceAccount, { namespace, name }) : undefined;
-  const accountPullSecrets = pullSecretsIn(account ?? {});
-  const certificatesHash =
-    cluster && kind === KINDS.deployment ? await hashCertificates(resource, { cluster, kube }) : '';
-  return {
+  const pods = kind ? (await kube.list(KINDS.pod, where)).items : [];
+  const tenant = keyspace && isTenantOf(keyspace, resource) ? keyspace : undefined;
+  const hasDeployment = kind === KINDS.deployment;
+  const observed = {
     cluster,
     workload,
     jobs: jobs?.items ?? [],
-    pods: pods.items,
-    accountPullSecrets,
+    pods,
+    accountPullSecrets: cluster ? await readPullSecrets(cluster, options) : [],
     tenant,
-    certificatesHash,
+    certificatesHash:
+      cluster && hasDeployment ? await hashCertificates({ cluster, tenant }, kube) : '',
     receipt,
+  };
+  if (resource.kind !== KINDS.backup.kind) return observed;
+  const isSibling = (other: KubeObject): boolean =>
+    other.metadata.namespace === namespace && clusterNameOf(other) === clusterNameOf(resource);
+  return {
+    ...observed,
+    report: hasDeployment
+      ? await askPod(resource, { ...options, pods })
+      : options.reports.get(resource),
+    siblings: cached(KINDS.backup).filter(isSibling),
+    verification: await observeVerification(resource, { kube, cached, now: clock.wallNow() }),
   };
 }
 
-async function hashCertificates(
-  resource: Resource,
-  { cluster, kube }: { readonly cluster: MatrixKVCluster; readonly kube: KubeClient },
+async function askPod(
+  backup: Resource,
+  { pods, fetch, reports }: BackupControllerOptions & { readonly pods: readonly Pod[] },
+): Promise<Report> {
+  const location = locationOf(backup);
+  // The pod of an earlier destination may still run.
+  const current = pods.filter(
+    ({ metadata }) => (metadata.annotations?.[LOCATION_ANNOTATION] ?? location) === location,
+  );
+  const reportOf = await readReports(runningPodIn(current), fetch);
+  return reports.record(backup, reportOf(''));
+}
+
+export async function readPullSecrets(
+  cluster: MatrixKVCluster,
+  { kube, imageRepository }: BackupControllerOptions,
+): Promise<BackupWorld['accountPullSecrets']> {
+  const name = nodeImageOf(cluster, imageRepository).serviceAccountName;
+  const { namespace } = cluster.metadata;
+  return pullSecretsIn((await kube.get(KINDS.serviceAccount, { namespace, name })) ?? {});
+}
+
+export async function hashCertificates(
+  client: Parameters<typeof clientSecretName>[0],
+  kube: KubeClient,
 ): Promise<string> {
+  const { cluster } = client;
   if (!usesTls(cluster)) return '';
-  const { namespace } = resource.metadata;
+  const { namespace } = cluster.metadata;
   const [secret, trust]: [Secret | undefined, ConfigMap | undefined] = await Promise.all([
-    kube.get(KINDS.secret, { namespace, name: clientSecretName(resource, cluster) }),
+    kube.get(KINDS.secret, { namespace, name: clientSecretName(client) }),
     kube.get(KINDS.configMap, { namespace, name: trustName(cluster) }),
   ]);
   return hashOf([secret?.data?.[TLS_KEYS.cert], trust?.data?.[TLS_KEYS.ca]]);
@@ -167,6 +239,6 @@ async function writeStatus(
 }
 
 /** 500 counts as a rejection, because a strict server-side apply returns it for unknown fields. */
-function isRejection(error: unknown): error is KubeError {
+export function isRejection(error: unknown): error is KubeError {
   return error instanceof KubeError && [400, 403, 422, 500].includes(error.status);
 }

@@ -14,6 +14,13 @@ const TYPES: ReadonlyMap<string, EventInput['type']> = new Map([
   ['Running', 'Normal'],
   ['Restored', 'Normal'],
   ['Following', 'Normal'],
+  ['Intact', 'Normal'],
+  ['Damaged', 'Warning'],
+  ['VerificationFailed', 'Warning'],
+  ['VerificationOverdue', 'Warning'],
+  ['KeyspacesBehind', 'Warning'],
+  ['Lagging', 'Warning'],
+  ['SharedLocation', 'Warning'],
   ['ClusterNotFound', 'Warning'],
   ['ClusterVersionTooLow', 'Warning'],
   ['KeyspaceNotFound', 'Warning'],
@@ -42,7 +49,9 @@ export function eventsOf(about: Resource, after: Status): readonly EventInput[] 
     events.push({ about, type, reason, message: describe(lastBackup) });
   }
   const known = new Set(before.conditions?.map(({ reason }) => reason));
-  for (const { reason, message } of conditions) {
+  for (const { status, reason, message } of conditions) {
+    // A verification that waits is no news.
+    if (status === 'Unknown') continue;
     const type = TYPES.get(reason);
     if (type !== undefined && !known.has(reason)) events.push({ about, type, reason, message });
     known.add(reason);

@@ -4,31 +4,52 @@
 import { must } from '../../lib/kernel/assert.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { LABELS } from '../cluster/names.ts';
+import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import { Admissions } from '../execute/admissions.ts';
+import type { BackedUp } from '../keyspace/backed-up.ts';
+import type { MatrixKVKeyspace } from '../keyspace/resource.ts';
 import { KINDS, type Kind, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
+import type { KubeObject } from '../kube/objects.ts';
 import { UNAVAILABLE_WATCHES } from '../metrics.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
 import { type BackupControllerOptions, reconcileResource } from './backup-controller.ts';
 import { backupGaugesOf } from './backup-gauges.ts';
-import { ALL_WORKLOADS, RESOURCE_KINDS } from './names.ts';
+import { ALL_WORKLOADS, POOL, RESOURCE_KINDS, VERIFICATION } from './names.ts';
+import { isStarting, reconcilePools } from './pool/pool-controller.ts';
+import { PoolMembers } from './pool/pool-members.ts';
+import { keyspaceCoverageOf } from './reports/keyspace-coverage.ts';
+import { Reports } from './reports/reports.ts';
+import { isPooled, keyspaceNameOf, locationOf } from './resources.ts';
 
 export interface BackupOperatorOptions
-  extends Omit<BackupControllerOptions, 'kube' | 'admissions'>,
+  extends Omit<
+      BackupControllerOptions,
+      'kube' | 'admissions' | 'reports' | 'cached' | 'poolProcessOf'
+    >,
     OptionalWatchesOptions {
   readonly gauges: Pick<StatusGauges, 'replace'>;
+  /** What covers the cluster's keyspaces, or only the named one, may have changed. */
+  readonly onChange: (cluster: ObjectKey, keyspace: string | undefined) => void;
 }
+
+/** No watch reports what a pool has saved. */
+const POOL_POLL_MS = 30_000;
+const POOL_START_POLL_MS = 10_000;
 
 export class BackupOperator {
   readonly #options: BackupOperatorOptions;
   readonly #admissions = new Admissions();
+  readonly #members = new PoolMembers();
+  readonly #reports: Reports;
   readonly #queue: WorkQueue;
   readonly #watches: OptionalWatches;
 
   constructor(options: BackupOperatorOptions) {
     this.#options = options;
+    this.#reports = new Reports(options.clock);
     this.#queue = new WorkQueue({
       ...options,
       // This queue exports no metrics, because the queue metrics describe only clusters.
@@ -44,22 +65,40 @@ export class BackupOperator {
 
   /** Only the leader may call this. It reconciles every resource that exists or appears. */
   start(): void {
-    for (const kind of RESOURCE_KINDS.values()) {
-      this.#watches.watch({ kind }, (resource) => this.#add(kind, keyOf(resource)));
-    }
+    this.#watches.watch({ kind: KINDS.restore }, (one) => this.#add(KINDS.restore, keyOf(one)));
+    this.#watches.watch({ kind: KINDS.backup }, (backup, change, previous) => {
+      const hasNewSpec =
+        change === 'gone' ||
+        backup.metadata.uid !== previous?.metadata.uid ||
+        backup.metadata.generation !== previous?.metadata.generation;
+      this.#add(KINDS.backup, keyOf(backup));
+      if (hasNewSpec) this.#addNeighbors(backup);
+      this.#options.onChange(clusterKeyOf(backup), keyspaceNameOf(backup));
+    });
     for (const kind of [KINDS.cronJob, KINDS.job, KINDS.pod]) {
-      this.#watches.watch({ kind, labelSelector: ALL_WORKLOADS }, ({ metadata }) => {
-        const { [LABELS.instance]: name, [LABELS.component]: component } = metadata.labels ?? {};
-        const owner = RESOURCE_KINDS.get(component ?? '');
-        if (owner && name) this.#add(owner, { namespace: metadata.namespace, name });
-      });
+      this.#watches.watch({ kind, labelSelector: ALL_WORKLOADS }, (one) => this.#addOwnerOf(one));
     }
+  }
+
+  /** Undefined until the backups of the keyspace's cluster are known. */
+  backedUpOf(keyspace: MatrixKVKeyspace): BackedUp | undefined {
+    if (!this.#watches.isSynced(KINDS.backup)) return undefined;
+    return keyspaceCoverageOf({
+      keyspace,
+      backups: this.#watches.resourcesOf(KINDS.backup, clusterKeyOf(keyspace)),
+      reportOf: (backup) => this.#reports.get(backup),
+      now: this.#options.clock.wallNow(),
+    });
   }
 
   /** Requeues the cluster's resources, which depend on its image, TLS mode and availability. */
   clusterChanged(cluster: ObjectKey): void {
     for (const kind of RESOURCE_KINDS.values()) {
-      for (const key of this.#watches.keysOf(kind, cluster)) this.#add(kind, key);
+      for (const resource of this.#watches.resourcesOf(kind, cluster)) {
+        // The pool stands for its members, of which there may be hundreds.
+        if (isPooled(resource)) this.#add(KINDS.cluster, cluster);
+        else this.#add(kind, keyOf(resource));
+      }
     }
   }
 
@@ -67,19 +106,63 @@ export class BackupOperator {
     await Promise.all([this.#queue.close(), this.#watches.close()]);
   }
 
+  /** The item of a cluster stands for its pools. */
   #add({ kind }: Kind, key: ObjectKey): void {
     this.#queue.add(`${kind} ${formatKey(key)}`);
   }
 
+  /** A backup's spec also concerns its pool, and the backups that use the same location. */
+  #addNeighbors(backup: KubeObject): void {
+    const cluster = clusterKeyOf(backup);
+    if (isPooled(backup)) this.#add(KINDS.cluster, cluster);
+    for (const other of this.#watches.resourcesOf(KINDS.backup, cluster)) {
+      if (locationOf(other) === locationOf(backup)) this.#add(KINDS.backup, keyOf(other));
+    }
+  }
+
+  #addOwnerOf({ metadata: { namespace, labels = {} } }: KubeObject): void {
+    const { [LABELS.component]: component = '', [LABELS.follows]: cluster } = labels;
+    const name = labels[LABELS.instance];
+    const owner = component === VERIFICATION ? KINDS.backup : RESOURCE_KINDS.get(component);
+    if (owner && name) this.#add(owner, { namespace, name });
+    if (component === POOL && cluster) this.#add(KINDS.cluster, { namespace, name: cluster });
+  }
+
   async #reconcile(item: string): Promise<void> {
-    const { api, gauges } = this.#options;
     const [kindName, keyText = ''] = item.split(' ');
-    const found = [...RESOURCE_KINDS.values()].find(({ kind }) => kind === kindName);
+    const kinds = [...RESOURCE_KINDS.values(), KINDS.cluster];
+    const found = kinds.find(({ kind }) => kind === kindName);
     const [kind, key] = [must(found, `Unknown kind in ${item}`), parseKey(keyText)];
-    const options = { ...this.#options, kube: api, admissions: this.#admissions.of(item) };
+    const options: BackupControllerOptions = {
+      ...this.#options,
+      kube: this.#options.api,
+      admissions: this.#admissions.of(item),
+      reports: this.#reports,
+      cached: (one) => this.#watches.list(one),
+      poolProcessOf: (backup) => this.#members.processOf(backup),
+    };
+    if (kind === KINDS.cluster) return await this.#reconcilePools({ item, key }, options);
     const plan = await reconcileResource({ kind, key }, options);
     if (plan === undefined) this.#admissions.forget(item);
-    if (kind === KINDS.backup) gauges.replace(item, plan ? backupGaugesOf(key, plan.status) : []);
     if (plan?.requeueAfterMs !== undefined) this.#queue.addAfter(item, plan.requeueAfterMs);
+    if (kind !== KINDS.backup) return;
+    this.#options.gauges.replace(item, plan ? backupGaugesOf(key, plan.status) : []);
+    if (plan === undefined) {
+      this.#reports.forget(key);
+      this.#members.forget(key);
+    }
+  }
+
+  async #reconcilePools(
+    { item, key }: { readonly item: string; readonly key: ObjectKey },
+    options: BackupControllerOptions,
+  ): Promise<void> {
+    const states = await reconcilePools(key, options);
+    for (const state of states) {
+      const report = this.#reports.record(state.backup, state.report);
+      if (this.#members.update({ ...state, report })) this.#add(KINDS.backup, keyOf(state.backup));
+    }
+    if (states.length === 0) this.#admissions.forget(item);
+    else this.#queue.addAfter(item, states.some(isStarting) ? POOL_START_POLL_MS : POOL_POLL_MS);
   }
 }

@@ -1,6 +1,6 @@
 // What one reconcile knows about a MatrixKVBackup or MatrixKVRestore, and what it plans.
 
-import { REPLACEMENT_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { EPOCH_VERSION, REPLACEMENT_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { controllerOf, referenceTo } from '../cluster/ownership.ts';
@@ -10,8 +10,10 @@ import type { ConfigMap, Job, KubeObject, ObjectMeta, Pod } from '../kube/object
 import { covers } from '../objects/is-covered.ts';
 import { type Finding, no } from '../status/finding.ts';
 import { isWorkloadOf, tenantNameOf } from './names.ts';
+import type { Report } from './reports/read-report.ts';
 import {
   isContinuous,
+  isPooled,
   isSuspended,
   keyspaceNameOf,
   type MatrixKVBackup,
@@ -26,12 +28,20 @@ export interface BackupWorld<R extends Resource = Resource> {
   /** The Jobs and pods with the resource's labels. They too may belong to someone else. */
   readonly jobs: readonly Job[];
   readonly pods: readonly Pod[];
-  /** For the backup of one keyspace: the MatrixKVKeyspace of that name. */
+  /** For the backup of one keyspace of this namespace: its MatrixKVKeyspace in the cluster. */
   readonly tenant?: KubeObject | undefined;
   /** For a continuous backup with TLS: a hash of the certificates that its pod mounts. */
   readonly certificatesHash?: string | undefined;
   /** For the restore of a keyspace: the record that it has already run. */
   readonly receipt?: ConfigMap | undefined;
+  /** For a continuous backup: what its pod has saved. */
+  readonly report?: Report | undefined;
+  /** For a backup in a pool: whether the shared pod runs. */
+  readonly poolProcess?: Finding | undefined;
+  /** For a backup: all backups of its cluster. */
+  readonly siblings?: readonly MatrixKVBackup[];
+  /** For a backup, unless the API server has rejected the reads. */
+  readonly verification?: VerificationWorld | undefined;
   /** The pull secrets of the data pods' ServiceAccount. */
   readonly accountPullSecrets: readonly JsonObject[];
   /** Why the API server rejected a request of this reconcile, or '' if it rejected none. */
@@ -42,10 +52,24 @@ export interface BackupWorld<R extends Resource = Resource> {
   readonly now: number;
 }
 
+export interface VerificationWorld {
+  /** The Job with the expected name, which may belong to someone else, and its pods. */
+  readonly job: Job | undefined;
+  readonly pods: readonly Pod[];
+  /** The number of verifications that run in the namespace. */
+  readonly running: number;
+  /** Since when the pod of a backup or a restore that mounts the same PVC is pending. */
+  readonly volumeWantedSince: number | undefined;
+  /** Why the API server rejected the Job. */
+  readonly obstacle?: string;
+}
+
 export interface BackupPlan<R extends Resource = Resource> {
   /** Precedes `write` and does not depend on it, because that may be blocked or rejected. */
   readonly suspension?: ObjectPatch | undefined;
   readonly write?: KubeObject | undefined;
+  /** The Job to create. If the API server rejects it, the backups are not affected. */
+  readonly verification?: KubeObject | undefined;
   readonly patches?: readonly ObjectPatch[];
   readonly deleteJobs?: readonly Job[];
   readonly status: NonNullable<R['status']>;
@@ -103,15 +127,19 @@ function describeVersion(resource: Resource, cluster: MatrixKVCluster): Finding 
   const version = cluster.status?.clusterVersion;
   const subject = `MatrixKVCluster ${cluster.metadata.name}`;
   if (version === undefined) return no('WaitingForCluster', `${subject} has not responded yet`);
-  if (version >= REPLACEMENT_VERSION) return undefined;
-  const field = isContinuous(resource) ? 'continuous' : 'keyspace';
-  const message = `spec.${field} needs cluster version ${REPLACEMENT_VERSION}, but ${subject} has ${version}: raise its spec.version, and wait until all nodes run it`;
+  const needed = isPooled(resource) ? EPOCH_VERSION : REPLACEMENT_VERSION;
+  if (version >= needed) return undefined;
+  const field = isContinuous(resource) && !isPooled(resource) ? 'continuous' : 'keyspace';
+  const message = `spec.${field} needs cluster version ${needed}, but ${subject} has ${version}: raise its spec.version, and wait until all nodes run it`;
   return no('ClusterVersionTooLow', message);
+}
+
+export function isTenantOf(keyspace: KubeObject, resource: Resource): boolean {
+  return !isCrossNamespace(keyspace) && clusterKeyOf(keyspace).name === clusterNameOf(resource);
 }
 
 function describeTenant({ resource, tenant }: BackupWorld): Finding | undefined {
   const [name, cluster] = [tenantNameOf(resource), clusterNameOf(resource)];
-  const isFound = tenant && !isCrossNamespace(tenant) && clusterKeyOf(tenant).name === cluster;
-  if (name === undefined || isFound) return undefined;
+  if (name === undefined || (tenant && isTenantOf(tenant, resource))) return undefined;
   return no('KeyspaceNotFound', `MatrixKVCluster ${cluster} has no MatrixKVKeyspace ${name}`);
 }

@@ -163,7 +163,10 @@ export function causeOf(pod: Pod, now: number): Cause | undefined {
 }
 
 /** A Job reports a pod that quota or admission rejects only as an event. */
-function missingPod(job: Job, { pods, now }: Pick<BackupWorld, 'pods' | 'now'>): Cause | undefined {
+export function missingPod(
+  job: Job,
+  { pods, now }: Pick<BackupWorld, 'pods' | 'now'>,
+): Cause | undefined {
   const time = createdAt(job);
   const { failed = 0, succeeded = 0 } = job.status ?? {};
   if (pods.length + failed + succeeded > 0 || now - timeOf(time) < START_MS) return undefined;
@@ -176,6 +179,7 @@ export function backupIn(message: string | undefined): Partial<Success> {
   const result = parseObjectOrEmpty(message ?? '');
   const name = text(result, 'name');
   const takenAt = parseTime(text(result, 'takenAt') ?? '');
+  const oldest = parseTime(text(result, 'oldestTakenAt') ?? '');
   const keys = count(result, 'restoredKeys') ?? count(result, 'keys');
   const [sizeBytes, revision] = [count(result, 'sizeBytes'), count(result, 'revision')];
   const missingKeyspaces = list(result, 'missingKeyspaces').map(String);
@@ -184,6 +188,7 @@ export function backupIn(message: string | undefined): Partial<Success> {
   return {
     name,
     takenAt: formatTime(takenAt),
+    ...(oldest !== undefined && { oldestTakenAt: formatTime(oldest) }),
     keys,
     sizeBytes,
     ...(revision !== undefined && { revision }),

@@ -3,24 +3,36 @@
 
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { CLIENT_PORT } from '../cluster/names.ts';
+import { CLIENT_PORT, FOLLOWER_PORT, LABELS } from '../cluster/names.ts';
 import { part } from '../cluster/spec-fields.ts';
 import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
+import type { KubeObject } from '../kube/objects.ts';
 import { CONTAINER_SECURITY, DEFAULT_ACCOUNT, podSecurity } from '../objects/pod-template.ts';
-import { clientSecretName, labelsOf } from './names.ts';
+import { clientSecretName, volumeLabelsOf } from './names.ts';
 import { nodeImageOf } from './node-image.ts';
-import type { CommonSpec, Resource, S3Location, VolumeLocation } from './resources.ts';
+import type { CommonSpec, S3Location, VolumeLocation } from './resources.ts';
+import { withVolumeAffinity } from './volume-affinity.ts';
 
 export const MKV_CONTAINER = 'mkv';
-const METRICS_PORT = 9090;
+export const MOUNTS = '/mnt';
+export const CREDENTIALS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'];
 
 export interface MkvPodInput {
-  readonly resource: Resource;
   readonly spec: CommonSpec;
   readonly cluster: MatrixKVCluster;
+  /** The MatrixKVKeyspace whose certificate the pod uses instead of an administrator's. */
+  readonly tenant?: KubeObject | undefined;
   /** The command line is `mkv <command> <backup location> <options>`. */
   readonly command: readonly string[];
   readonly options: readonly string[];
+  readonly labels: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  /** The owner of the backups that the command takes and prunes. */
+  readonly schedule?: string;
+  /** Has the locations, credentials and keys of several backups, in place of those of `spec`. */
+  readonly targets?: Mount;
+  /** The command needs no cluster, and must not keep a volume from other pods. */
+  readonly isVerification?: boolean;
   /** The command does not write to the location. */
   readonly isReadOnly: boolean;
   /** The command runs until it is stopped, and serves metrics instead of writing a result. */
@@ -43,26 +55,29 @@ interface Mount {
   readonly isWritable?: boolean;
 }
 
-const MOUNTS = '/mnt';
 /**
  * Metrics listen on the pod IP, because no wildcard address works both with and without IPv6. mkv
  * accepts IPv4 and IPv6 addresses in brackets.
  */
 const POD_IP = { name: 'POD_IP', valueFrom: { fieldRef: { fieldPath: 'status.podIP' } } };
 
+/** Missing credentials must fail, instead of falling back to the role of the Node. */
+const NO_NODE_ROLE = { name: 'AWS_EC2_METADATA_DISABLED', value: 'true' };
+
 export function mkvPod(input: MkvPodInput): JsonObject {
-  const { resource, spec, cluster, command, options, isService = false } = input;
+  const { spec, cluster, command, options, isService = false, isVerification = false } = input;
   const { location, pod } = spec;
   const { image, pullPolicy, pullSecrets } = nodeImageOf(cluster, input.imageRepository);
   const accesses = [
-    location.type === 's3' ? bucketAccess(location) : volumeAccess(location, input),
-    keyAccess(spec),
-    clusterAccess(input),
+    ...storageAccess(input),
+    ...(isVerification ? [] : [clusterAccess(input)]),
+    // A variable, because the mkv of older nodes would reject an option that it does not know.
+    ...(input.schedule ? [{ env: [variable('MKV_SCHEDULE', input.schedule)] }] : []),
   ];
   const args = [...command, ...accesses.flatMap((access) => access.args ?? []), ...options];
   const mounts = accesses.flatMap((access) => access.mounts ?? []);
   const report = isService
-    ? `--metrics-listen=[$(POD_IP)]:${METRICS_PORT}`
+    ? `--metrics-listen=[$(POD_IP)]:${FOLLOWER_PORT}`
     : '--result-file=/dev/termination-log';
   const container = {
     name: MKV_CONTAINER,
@@ -70,7 +85,7 @@ export function mkvPod(input: MkvPodInput): JsonObject {
     imagePullPolicy: pullPolicy,
     command: ['mkv'],
     args: [...args.map(literal), report],
-    ...(isService && { ports: [{ name: 'metrics', containerPort: METRICS_PORT }] }),
+    ...(isService && { ports: [{ name: 'metrics', containerPort: FOLLOWER_PORT }] }),
     env: [...accesses.flatMap((access) => access.env ?? []), ...(isService ? [POD_IP] : [])],
     // A crash, or an image without the command, leaves its cause only in the log.
     terminationMessagePolicy: 'FallbackToLogsOnError',
@@ -82,11 +97,16 @@ export function mkvPod(input: MkvPodInput): JsonObject {
       readOnly: !isWritable,
     })),
   };
-  const { nodeSelector, affinity, tolerations, priorityClassName } = pod;
+  const { nodeSelector, tolerations, priorityClassName } = pod;
+  const volume = volumeLabelsOf(location);
+  const affinity = volume
+    ? withVolumeAffinity(part(pod, 'affinity'), { volume, isRequired: isVerification })
+    : pod['affinity'];
+  const follows = isService && { [LABELS.follows]: cluster.metadata.name };
   return {
     metadata: {
-      labels: { ...part(pod, 'labels'), ...labelsOf(resource) },
-      annotations: part(pod, 'annotations'),
+      labels: { ...part(pod, 'labels'), ...volume, ...follows, ...input.labels },
+      annotations: { ...part(pod, 'annotations'), ...input.annotations },
     },
     spec: {
       // Each attempt of a Job gets its own pod, which keeps its log and its termination message.
@@ -113,7 +133,24 @@ export function usesTls(cluster: MatrixKVCluster): boolean {
   return (cluster.status?.tls?.mode ?? 'Off') !== 'Off';
 }
 
-function clusterAccess({ resource, cluster }: MkvPodInput): Access {
+/** The location as mkv names it in the pod. */
+export function locationArgument(location: CommonSpec['location']): string {
+  if (location.type === 'volume') return `${MOUNTS}/backups/${location.path}`;
+  return location.path === ''
+    ? `s3://${location.bucket}`
+    : `s3://${location.bucket}/${location.path}`;
+}
+
+function storageAccess(input: MkvPodInput): readonly Access[] {
+  const { spec, targets } = input;
+  const { location } = spec;
+  const volume = location.type === 'volume' ? volumeAccess(location, input) : undefined;
+  if (targets !== undefined) return [volume ?? { env: [NO_NODE_ROLE] }, { mounts: [targets] }];
+  const args = [locationArgument(location)];
+  return [{ ...(location.type === 's3' ? bucketAccess(location) : volume), args }, keyAccess(spec)];
+}
+
+function clusterAccess({ cluster, tenant }: MkvPodInput): Access {
   const { name, namespace = 'default' } = cluster.metadata;
   const address = `${name}.${namespace}.svc:${CLIENT_PORT}`;
   if (!usesTls(cluster)) {
@@ -123,7 +160,7 @@ function clusterAccess({ resource, cluster }: MkvPodInput): Access {
   const sources = [
     {
       secret: {
-        name: clientSecretName(resource, cluster),
+        name: clientSecretName({ cluster, tenant }),
         items: items(TLS_KEYS.cert, TLS_KEYS.key),
       },
     },
@@ -136,20 +173,17 @@ function clusterAccess({ resource, cluster }: MkvPodInput): Access {
 }
 
 function bucketAccess(location: S3Location): Access {
-  const { bucket, path, endpoint, region, credentialsSecret, caConfigMap } = location;
+  const { endpoint, region, credentialsSecret, caConfigMap } = location;
   const env = [
     variable('AWS_REGION', region),
-    // Missing credentials must fail, instead of falling back to the role of the Node.
-    variable('AWS_EC2_METADATA_DISABLED', 'true'),
+    NO_NODE_ROLE,
     // AWS_ENDPOINT_URL would also redirect STS, which a workload identity needs.
     ...(endpoint === undefined ? [] : [variable('AWS_ENDPOINT_URL_S3', endpoint)]),
     ...(credentialsSecret === undefined ? [] : credentialsIn(credentialsSecret)),
   ];
-  const args = [path === '' ? `s3://${bucket}` : `s3://${bucket}/${path}`];
-  if (caConfigMap === undefined) return { args, env };
+  if (caConfigMap === undefined) return { env };
   const items = [{ key: TLS_KEYS.ca, path: TLS_KEYS.ca }];
   return {
-    args,
     env: [...env, variable('AWS_CA_BUNDLE', `${MOUNTS}/s3-ca/${TLS_KEYS.ca}`)],
     mounts: [{ name: 's3-ca', source: { configMap: { name: caConfigMap, items } } }],
   };
@@ -157,16 +191,15 @@ function bucketAccess(location: S3Location): Access {
 
 /** Avoids `envFrom`, with which the Secret could set any variable, such as NODE_OPTIONS. */
 function credentialsIn(secret: string): readonly JsonObject[] {
-  return ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map((key) => ({
+  return CREDENTIALS.map((key) => ({
     name: key,
     valueFrom: { secretKeyRef: { name: secret, key, optional: key === 'AWS_SESSION_TOKEN' } },
   }));
 }
 
-function volumeAccess({ claimName, path }: VolumeLocation, { isReadOnly }: MkvPodInput): Access {
+function volumeAccess({ claimName }: VolumeLocation, { isReadOnly }: MkvPodInput): Access {
   const source = { persistentVolumeClaim: { claimName, readOnly: isReadOnly } };
   return {
-    args: [`${MOUNTS}/backups/${path}`],
     mounts: [{ name: 'backups', source, isWritable: !isReadOnly }],
   };
 }

@@ -9,6 +9,7 @@ import { hashOf } from '../objects/hash.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
+import type { Period } from '../status/period.ts';
 import {
   adopt,
   type BackupPlan,
@@ -27,14 +28,18 @@ import {
   outcomeOf,
   timeOf,
 } from './job-outcome.ts';
-import { labelsOf } from './names.ts';
+import { LOCATION_ANNOTATION, labelsOf } from './names.ts';
 import {
   type BackupSpec,
   type BackupStatus,
   type Failure,
+  locationOf,
   type MatrixKVBackup,
   readBackupSpec,
+  type Success,
+  statusAtLocation,
 } from './resources.ts';
+import { describeSharedLocation } from './shared-location.ts';
 import { describeStaleness, staleAt } from './staleness.ts';
 import { backupCronJob, isOutdatedRun } from './workloads.ts';
 
@@ -55,16 +60,21 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
   const blocker = blockerOf(world);
   const suspension = suspensionOf(world);
   const isWritable = cluster !== undefined && blocker === undefined && typeof spec !== 'string';
-  const desired = isWritable ? backupCronJob({ ...world, cluster }, spec) : undefined;
+  const shared = describeSharedLocation(world);
+  const mayPrune = shared === undefined;
+  const desired = isWritable ? backupCronJob({ ...world, cluster, mayPrune }, spec) : undefined;
   // An outdated Job that cannot start would block the corrected schedule until its deadline.
   const superseded = own.filter(
     (job) => desired && isOutdatedRun(job, desired) && cannotStart(job, world),
   );
   const jobs = own.filter((job) => !superseded.includes(job));
   const history = historyOf(jobs, world);
+  const restorable = periodOf(history.lastBackup, { jobs, resource });
   const statusWith = (findings: Readonly<Record<string, Finding>>): BackupStatus => ({
     observedGeneration: resource.metadata.generation ?? 0,
     ...history,
+    location: locationOf(resource),
+    ...(restorable && { restorable }),
     conditions: withTimes(findings, { resource, now }),
   });
   if (typeof spec === 'string') {
@@ -94,6 +104,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
       ...(history.lastBackup?.incomplete && {
         Incomplete: yes('BackupIncomplete', describeIncomplete(history.lastBackup)),
       }),
+      ...(shared && { PruningPaused: shared }),
       ...(isStalled && { Stalled: yes(ready.reason, ready.message) }),
     }),
     requeueAfterMs: Math.min(
@@ -112,6 +123,24 @@ function historyOf(jobs: readonly Job[], world: World): History {
   const lastBackup = latest([...successes, before?.lastBackup]);
   const lastFailure = latest([before?.lastFailure, ...failures]);
   return { ...(lastBackup && { lastBackup }), ...(lastFailure && { lastFailure }) };
+}
+
+/** A backup counts only if it is in the current location. */
+function periodOf(
+  last: Success | undefined,
+  { jobs, resource }: { readonly jobs: readonly Job[]; readonly resource: MatrixKVBackup },
+): Period | undefined {
+  const job = jobs.find(({ metadata }) => metadata.name === last?.job);
+  const written = job?.metadata.annotations?.[LOCATION_ANNOTATION];
+  const { location, restorable } = resource.status ?? {};
+  // Without its Job, the backup is where the status says, or it is from before a change.
+  const isHere =
+    written === undefined
+      ? location === undefined || (location === locationOf(resource) && restorable !== undefined)
+      : written === locationOf(resource);
+  if (last === undefined || !isHere) return statusAtLocation(resource).restorable;
+  const until = last.takenAt ?? last.completedAt;
+  return { from: last.oldestTakenAt ?? until, until };
 }
 
 function describeReady(

@@ -1,11 +1,13 @@
-// Plans the Deployment and the status of a continuous MatrixKVBackup. Pure. The status says whether
-// the process runs; its own metrics say how far it has got.
+// Plans the Deployment and the status of a continuous MatrixKVBackup. Pure. The status follows what
+// the pod reports as saved. A backup in a pool has no Deployment of its own.
 
-import type { Pod } from '../kube/objects.ts';
+import { keyOf } from '../kube/object-key.ts';
+import type { KubeObject } from '../kube/objects.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { specHashOf } from '../objects/owned-object.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
+import { distanceMs, type Period } from '../status/period.ts';
 import { isStopped } from '../status/restore-status.ts';
 import {
   type BackupPlan,
@@ -15,87 +17,104 @@ import {
   REQUEUE_BUSY_MS,
   suspensionOf,
 } from './backup-world.ts';
-import { causeOf, timeOf } from './job-outcome.ts';
-import { MKV_CONTAINER } from './mkv-pod.ts';
+import { describeProcess, STARTING } from './follower-process.ts';
 import { workloadName } from './names.ts';
-import { type MatrixKVBackup, readContinuousSpec } from './resources.ts';
+import { NOT_STARTED } from './reports/read-report.ts';
+import { type SavedState, savedStateOf } from './reports/saved-state.ts';
+import {
+  isPooled,
+  isSuspended,
+  locationOf,
+  type MatrixKVBackup,
+  readContinuousSpec,
+  statusAtLocation,
+} from './resources.ts';
+import { describeSharedLocation } from './shared-location.ts';
 import { CLUSTER_STOPPED } from './staleness.ts';
 import { followerDeployment } from './workloads.ts';
 
 type World = BackupWorld<MatrixKVBackup>;
 
-/** The operator polls, because no watch reports a renewed certificate. */
+/** The operator polls, because no watch reports the coverage or a renewed certificate. */
 const REQUEUE_IDLE_MS = 60_000;
-/** A process must run this long after a crash, because a crash loop also runs for moments. */
-const STABLE_MS = 60_000;
+/** The pool requeues a backup whose state changes, so this only refreshes the period. */
+const REQUEUE_POOLED_MS = 300_000;
+/** Each write of the status causes a reconcile, which must not write a new period again. */
+const REWRITE_MS = 45_000;
+
+const SUSPENDED = no('Suspended', 'spec.suspend is true: no change is saved');
 
 export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
-  const { resource, cluster, certificatesHash = '', now } = world;
-  const spec = readContinuousSpec(resource);
+  const { resource, report = NOT_STARTED, now } = world;
   const blocker = blockerOf(world);
-  const live = ownWorkloadOf(world);
-  const desired =
-    cluster && !blocker
-      ? followerDeployment({ ...world, cluster, certificatesHash }, spec)
-      : undefined;
-  const write = desired && live && isCovered(desired, live) ? undefined : desired;
-  const process = spec.isSuspended ? SUSPENDED : describeProcess(world);
+  const shared = describeSharedLocation(world);
+  const write = writeOf(world, { blocker, mayPrune: shared === undefined });
+  const saved = savedStateOf(report);
+  const state = stateOf(world, saved);
   // The pod that runs now has the previous spec. Any other difference may be a webhook's change.
-  const isOutdated = write !== undefined && specHashOf(write) !== specHashOf(live);
-  const ready = blocker ?? (isOutdated && process.status === 'True' ? STARTING : process);
+  const isOutdated = write !== undefined && specHashOf(write) !== specHashOf(ownWorkloadOf(world));
+  const ready = blocker ?? (isOutdated && state.ready.status === 'True' ? STARTING : state.ready);
   const { reason, message } = ready;
   const findings = {
     Ready: ready,
-    Stale: describeStaleness(process, world),
+    Stale: state.stale,
+    ...(state.incomplete && { Incomplete: state.incomplete }),
+    ...(shared && { PruningPaused: shared }),
     ...(reason === 'BackupFailed' && { Stalled: yes(reason, message) }),
   };
+  const restorable = periodOf(world, saved);
+  const idleMs = isPooled(resource) ? REQUEUE_POOLED_MS : REQUEUE_IDLE_MS;
+  const isIdle = ready.status === 'True' || (isPooled(resource) && blocker === undefined);
   return {
     suspension: suspensionOf(world),
     write,
     status: {
       observedGeneration: resource.metadata.generation ?? 0,
+      location: locationOf(resource),
+      ...(restorable && { restorable }),
       conditions: withTimes(findings, { resource, now }),
     },
-    requeueAfterMs: ready.status === 'True' ? REQUEUE_IDLE_MS : REQUEUE_BUSY_MS,
+    requeueAfterMs: isIdle ? idleMs : REQUEUE_BUSY_MS,
   };
 }
 
-const SUSPENDED = no('Suspended', 'spec.suspend is true: no change is saved');
-const STARTING = no('Starting', 'the pod is starting');
+function writeOf(
+  world: World,
+  { blocker, mayPrune }: { readonly blocker: Finding | undefined; readonly mayPrune: boolean },
+): KubeObject | undefined {
+  const { resource, cluster, certificatesHash = '' } = world;
+  const live = ownWorkloadOf(world);
+  // A deleted MatrixKVKeyspace takes its certificate along, but its backups must still expire.
+  const hasLostTenant = blocker?.reason === 'KeyspaceNotFound' && live !== undefined;
+  if (cluster === undefined || isPooled(resource) || (blocker && !hasLostTenant)) return undefined;
+  const input = { ...world, cluster, certificatesHash, mayPrune };
+  const desired = followerDeployment(input, readContinuousSpec(resource));
+  return live && isCovered(desired, live) ? undefined : desired;
+}
 
-function describeProcess({ resource, pods, now }: World): Finding {
-  const pod = pods
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .sort((a, b) => timeOf(a.metadata.creationTimestamp) - timeOf(b.metadata.creationTimestamp))
-    .at(-1);
-  if (pod === undefined) {
-    const command = `kubectl describe replicaset -n ${resource.metadata.namespace} ${workloadName(resource)}`;
-    return no('Starting', `the Deployment has no pod yet: if this persists, see ${command}`);
+function stateOf(world: World, saved: SavedState): SavedState {
+  const { resource, cluster } = world;
+  if (isSuspended(resource)) return { ready: SUSPENDED, stale: SUSPENDED };
+  const process = processOf(world);
+  const isRunning = process.status === 'True';
+  if (cluster !== undefined && isStopped(cluster)) {
+    return { ready: isRunning ? CLUSTER_STOPPED : process, stale: CLUSTER_STOPPED };
   }
-  const cause = causeOf(withLastCrash(pod, now), now);
-  if (cause !== undefined) return no('BackupFailed', cause.message);
-  const isRunning = pod.status?.containerStatuses?.some(
-    ({ name, state }) => name === MKV_CONTAINER && state?.running,
-  );
-  return isRunning ? yes('Following', `pod ${pod.metadata.name} is running`) : STARTING;
+  return isRunning ? saved : { ready: process, stale: yes('NotFollowing', process.message) };
 }
 
-/** The kubelet restarts the container, so only its previous state has the cause of a crash. */
-function withLastCrash(pod: Pod, now: number): Pod {
-  const containerStatuses = (pod.status?.containerStatuses ?? []).map((container) => {
-    const { state, lastState } = container;
-    const isStable = state?.running && now - timeOf(state.running.startedAt) >= STABLE_MS;
-    return lastState?.terminated?.exitCode && !isStable
-      ? { ...container, state: lastState }
-      : container;
-  });
-  return { ...pod, status: { ...pod.status, containerStatuses } };
+function processOf(world: World): Finding {
+  const { resource, poolProcess, report } = world;
+  if (poolProcess === undefined) {
+    return describeProcess({ ...keyOf(resource), name: workloadName(resource) }, world);
+  }
+  // A pool restarts for each new member, which is no news for the others.
+  const isRestarting = poolProcess.reason === STARTING.reason && report?.state === 'following';
+  return isRestarting ? yes('Following', poolProcess.message) : poolProcess;
 }
 
-/** A process that never starts has no metrics, so only this condition can raise an alert. */
-function describeStaleness(process: Finding, { cluster }: World): Finding {
-  if (process === SUSPENDED) return process;
-  if (process.status === 'True') return no(process.reason, process.message);
-  if (cluster !== undefined && isStopped(cluster)) return CLUSTER_STOPPED;
-  return yes('NotFollowing', process.message);
+/** A process that does not report prunes nothing, so the last known period still holds. */
+function periodOf({ resource, report }: World, { period }: SavedState): Period | undefined {
+  const shown = statusAtLocation(resource).restorable;
+  return report?.state === 'following' && distanceMs(shown, period) > REWRITE_MS ? period : shown;
 }

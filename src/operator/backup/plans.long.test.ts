@@ -575,7 +575,9 @@ test('a continuous backup is stale with the cause of its crash, until it has run
   const staleWith = (state: ContainerState): string => {
     const containerStatuses = [{ name: 'mkv', ready: false, restartCount: 1, state, lastState }];
     const pods = [{ ...podOf(state), status: { containerStatuses } }];
-    const stale = conditionOf(planContinuous(tenantWorld(CONTINUOUS, { workload, pods })), 'Stale');
+    const report = { state: 'following', keyspaces: [], hasPeriods: true } as const;
+    const world = tenantWorld(CONTINUOUS, { workload, pods, report });
+    const stale = conditionOf(planContinuous(world), 'Stale');
     return `${stale?.status}: ${stale?.message}`;
   };
   assert.match(staleWith({ waiting: { message: 'back-off' } }), /^True.*Access denied/);

@@ -3,8 +3,11 @@
 
 import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ClusterCondition } from '../cluster/custom-resource.ts';
-import { count, duration, fail, part, text } from '../cluster/spec-fields.ts';
+import { count, duration, fail, HOUR_MS, part, text } from '../cluster/spec-fields.ts';
+import { storedNameIn } from '../keyspace/stored-name.ts';
+import { parseKey } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import type { Period } from '../status/period.ts';
 import { Schedule } from './schedule.ts';
 
 export interface MatrixKVBackup extends KubeObject {
@@ -82,6 +85,8 @@ export interface Success {
   readonly completedAt: string;
   readonly name?: string;
   readonly takenAt?: string;
+  /** Of the oldest backup of the schedule that remained after this one, and lacks nothing. */
+  readonly oldestTakenAt?: string;
   readonly keys?: number;
   readonly sizeBytes?: number;
   /** The backup lacks keyspaces that could not be read. */
@@ -99,6 +104,17 @@ export interface Failure {
   readonly message: string;
 }
 
+/** A verification that has reached a verdict. */
+export interface Verification {
+  readonly completedAt: string;
+  readonly backups?: number;
+  readonly keyspaces?: number;
+  /** The first problem. Absent if the location is intact. */
+  readonly damage?: string;
+  /** The names of the first few damaged keyspaces. */
+  readonly damagedKeyspaces?: readonly string[];
+}
+
 interface CommonStatus {
   readonly observedGeneration?: number;
   readonly lastFailure?: Failure;
@@ -107,6 +123,11 @@ interface CommonStatus {
 
 export interface BackupStatus extends CommonStatus {
   readonly lastBackup?: Success;
+  /** The location that the following fields describe. */
+  readonly location?: string;
+  readonly restorable?: Period;
+  readonly lastVerification?: Verification;
+  readonly nextVerificationAt?: string;
 }
 
 export interface RestoreStatus extends CommonStatus {
@@ -117,9 +138,10 @@ export interface RestoreStatus extends CommonStatus {
 }
 
 /** Throws an Error that names the field if the spec is invalid. */
-export function readBackupSpec({ spec = {} }: MatrixKVBackup): BackupSpec {
+export function readBackupSpec(backup: MatrixKVBackup): BackupSpec {
+  const { spec = {} } = backup;
   return {
-    ...readSharedBackupSpec(spec),
+    ...readSharedBackupSpec(backup),
     schedule: new Schedule({
       expression: required(spec, 'schedule'),
       timeZone: required(spec, 'timeZone'),
@@ -129,10 +151,10 @@ export function readBackupSpec({ spec = {} }: MatrixKVBackup): BackupSpec {
 }
 
 /** Throws an Error that names the field if the spec is invalid. */
-export function readContinuousSpec({ spec = {} }: MatrixKVBackup): ContinuousSpec {
-  const fullEveryMs = duration(part(spec, 'continuous'), 'spec.continuous.fullEvery');
+export function readContinuousSpec(backup: MatrixKVBackup): ContinuousSpec {
+  const fullEveryMs = duration(part(backup.spec ?? {}, 'continuous'), 'spec.continuous.fullEvery');
   return {
-    ...readSharedBackupSpec(spec),
+    ...readSharedBackupSpec(backup),
     fullEveryMs: fullEveryMs ?? fail('The spec lacks fullEvery'),
   };
 }
@@ -145,38 +167,78 @@ export function isSuspended({ spec = {} }: Pick<Resource, 'spec'>): boolean {
   return spec['suspend'] === true;
 }
 
-/** Undefined if the resource concerns the whole cluster. */
-export function keyspaceNameOf({ spec = {} }: Resource): string | undefined {
-  return text(spec, 'keyspace');
+/** The name in the cluster. Undefined if the resource concerns the whole cluster. */
+export function keyspaceNameOf(resource: Resource): string | undefined {
+  return storedNameAt(resource, 'keyspace');
+}
+
+/** Whether `spec.keyspace` has the form NAMESPACE/NAME. */
+export function namesNamespace({ spec = {} }: Resource): boolean {
+  return text(spec, 'keyspace')?.includes('/') === true;
+}
+
+/** Whether the backup shares the pod of others. */
+export function isPooled(resource: Resource): boolean {
+  return isContinuous(resource) && namesNamespace(resource);
+}
+
+/** 0 turns the verification off. */
+export function verifyEveryMsOf({ spec = {} }: MatrixKVBackup): number {
+  return duration(spec, 'spec.verifyEvery') ?? 24 * HOUR_MS;
+}
+
+/** Identifies the destination within its namespace. */
+export function locationOf({ spec = {} }: MatrixKVBackup): string {
+  const location = readLocation(part(spec, 'destination'));
+  const root =
+    location.type === 's3'
+      ? `${location.endpoint?.replace(/\/+$/, '') ?? 's3:/'}/${location.bucket}`
+      : `pvc:${location.claimName}`;
+  return `${root}/${location.path}`.replace(/\/$/, '');
+}
+
+/** The status, unless it describes an earlier destination. */
+export function statusAtLocation(backup: MatrixKVBackup): BackupStatus {
+  const { status = {} } = backup;
+  return status.location === locationOf(backup) ? status : {};
 }
 
 /** Throws an Error that names the field if the spec is invalid. */
-export function readRestoreSpec({ spec = {} }: MatrixKVRestore): RestoreSpec {
+export function readRestoreSpec(restore: MatrixKVRestore): RestoreSpec {
+  const { spec = {} } = restore;
   return {
     ...readCommonSpec(spec, 'source'),
     backup: text(spec, 'backup'),
     versionsAbove: count(spec, 'versionsAbove'),
     skipsUsers: spec['skipUsers'] === true,
-    keyspace: readKeyspaceChoice(spec),
+    keyspace: readKeyspaceChoice(restore),
   };
 }
 
-function readKeyspaceChoice(spec: JsonObject): KeyspaceChoice | undefined {
-  const name = text(spec, 'keyspace');
+function readKeyspaceChoice(restore: MatrixKVRestore): KeyspaceChoice | undefined {
+  const { spec = {} } = restore;
+  const name = keyspaceNameOf(restore);
   if (name === undefined) return undefined;
   return {
     name,
-    as: text(spec, 'as'),
+    as: storedNameAt(restore, 'as'),
     replaces: spec['replace'] === true,
     at: text(spec, 'at'),
     atRevision: count(spec, 'atRevision'),
   };
 }
 
-function readSharedBackupSpec(spec: JsonObject): SharedBackupSpec {
+/** The field has the name of a keyspace, or NAMESPACE/NAME of a MatrixKVKeyspace. */
+function storedNameAt({ metadata, spec = {} }: Resource, field: string): string | undefined {
+  const name = text(spec, field);
+  return name && storedNameIn(metadata.namespace, parseKey(name));
+}
+
+export function readSharedBackupSpec(backup: MatrixKVBackup): SharedBackupSpec {
+  const { spec = {} } = backup;
   return {
     ...readCommonSpec(spec, 'destination'),
-    keyspace: text(spec, 'keyspace'),
+    keyspace: keyspaceNameOf(backup),
     isSuspended: isSuspended({ spec }),
     keep: count(spec, 'keep') ?? fail('The spec lacks keep'),
     rate: text(spec, 'rate'),

@@ -10,7 +10,7 @@ import { hashOf } from '../objects/hash.ts';
 import { HASH_ANNOTATION, specHashOf } from '../objects/owned-object.ts';
 import { INCOMPLETE_EXIT_CODE } from './job-outcome.ts';
 import { MKV_CONTAINER, type MkvPodInput, mkvPod } from './mkv-pod.ts';
-import { labelsOf, workloadName } from './names.ts';
+import { LOCATION_ANNOTATION, labelsOf, workloadName } from './names.ts';
 import type {
   BackupSpec,
   ContinuousSpec,
@@ -18,32 +18,45 @@ import type {
   RestoreSpec,
   SharedBackupSpec,
 } from './resources.ts';
+import { locationOf } from './resources.ts';
 import { restoreIdOf } from './restore-receipt.ts';
 
-type Input = Omit<MkvPodInput, 'spec' | 'command' | 'options' | 'isReadOnly'>;
+export interface WorkloadInput
+  extends Pick<
+    MkvPodInput,
+    'cluster' | 'tenant' | 'accountPullSecrets' | 'imageRepository' | 'platformAssignsUserIds'
+  > {
+  readonly resource: Resource;
+}
+
+interface BackupInput extends WorkloadInput {
+  readonly mayPrune: boolean;
+}
 
 /** On the Job of a restore: the hash of the resource's spec. */
 const REQUEST_ANNOTATION = 'matrixkv.io/request-hash';
 
 /** Restarts the pod of a continuous backup for new certificates, which it reads only at start. */
-const CERTIFICATES_ANNOTATION = 'matrixkv.io/certificates-hash';
+export const CERTIFICATES_ANNOTATION = 'matrixkv.io/certificates-hash';
 
 /** Few retries are needed, because the next scheduled run tries again. */
 const BACKUP_RETRIES = 2;
 /** A lost pod also uses up a retry. The backoffs add up to about ten minutes. */
 const RESTORE_RETRIES = 6;
 
-export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
+export function backupCronJob(input: BackupInput, spec: BackupSpec): KubeObject {
   const { schedule } = spec;
-  const options = backupOptions(spec);
   const onExitCodes = {
     containerName: MKV_CONTAINER,
     operator: 'In',
     values: [INCOMPLETE_EXIT_CODE],
   };
   const command = ['backup', 'create'];
-  const template = mkvPod({ ...input, spec, command, options, isReadOnly: false });
-  const annotations = { [HASH_ANNOTATION]: hashOf(template) };
+  const template = mkvPod({ ...backupPod(input, spec), command });
+  const annotations = {
+    [HASH_ANNOTATION]: hashOf(template),
+    [LOCATION_ANNOTATION]: locationOf(input.resource),
+  };
   return workload(input.resource, {
     kind: KINDS.cronJob,
     spec: {
@@ -66,40 +79,57 @@ export function backupCronJob(input: Input, spec: BackupSpec): KubeObject {
 }
 
 export function followerDeployment(
-  input: Input & { readonly certificatesHash: string },
+  input: BackupInput & { readonly certificatesHash: string },
   spec: ContinuousSpec,
 ): KubeObject {
-  const options = [...backupOptions(spec), `--full-every=${spec.fullEveryMs / 1000}s`];
-  const annotations = {
-    ...part(spec.pod, 'annotations'),
-    [CERTIFICATES_ANNOTATION]: input.certificatesHash,
-  };
+  const pod = backupPod(input, spec);
   const template = mkvPod({
-    ...input,
-    spec: { ...spec, pod: { ...spec.pod, annotations } },
+    ...pod,
     command: ['backup', 'follow'],
-    options,
-    isReadOnly: false,
+    options: [...pod.options, `--full-every=${spec.fullEveryMs / 1000}s`],
+    annotations: {
+      [CERTIFICATES_ANNOTATION]: input.certificatesHash,
+      [LOCATION_ANNOTATION]: locationOf(input.resource),
+    },
     isService: true,
   });
   return workload(input.resource, {
     kind: KINDS.deployment,
-    spec: {
-      replicas: spec.isSuspended ? 0 : 1,
-      selector: { matchLabels: labelsOf(input.resource) },
-      // The old pod must release its volume. Recreate would hang on a pod of an unreachable Node.
-      strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
-      template,
-    },
+    spec: followerSpec({ replicas: spec.isSuspended ? 0 : 1, labels: pod.labels, template }),
   });
 }
 
-function backupOptions({ keep, rate, keyspace }: SharedBackupSpec): readonly string[] {
-  return [`--keep=${keep}`, ...option('rate', rate), ...option('keyspace', keyspace)];
+export function followerSpec({
+  replicas,
+  labels,
+  template,
+}: {
+  readonly replicas: number;
+  readonly labels: JsonObject;
+  readonly template: JsonObject;
+}): JsonObject {
+  return {
+    replicas,
+    selector: { matchLabels: labels },
+    // The old pod must release its volume. Recreate would hang on a pod of an unreachable Node.
+    strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
+    template,
+  };
+}
+
+function backupPod(input: BackupInput, spec: SharedBackupSpec): Omit<MkvPodInput, 'command'> {
+  const { resource, mayPrune } = input;
+  const options = [
+    ...option('keep', mayPrune ? spec.keep : undefined),
+    ...option('rate', spec.rate),
+    ...option('keyspace', spec.keyspace),
+  ];
+  const schedule = resource.metadata.name;
+  return { ...input, spec, options, labels: labelsOf(resource), schedule, isReadOnly: false };
 }
 
 /** The Job has no deadline, because it blocks nothing and may wait for a Secret or a volume. */
-export function restoreJob(input: Input, spec: RestoreSpec): KubeObject {
+export function restoreJob(input: WorkloadInput, spec: RestoreSpec): KubeObject {
   const options = [
     // A retry must succeed if the previous pod was lost just after it finished the restore.
     '--skip-if-restored',
@@ -108,7 +138,9 @@ export function restoreJob(input: Input, spec: RestoreSpec): KubeObject {
     ...(spec.skipsUsers ? ['--skip-users'] : []),
     ...keyspaceOptions(input.resource, spec),
   ];
-  const template = mkvPod({ ...input, spec, command: ['restore'], options, isReadOnly: true });
+  const labels = labelsOf(input.resource);
+  const command = ['restore'];
+  const template = mkvPod({ ...input, spec, command, options, labels, isReadOnly: true });
   return workload(input.resource, {
     kind: KINDS.job,
     spec: { backoffLimit: RESTORE_RETRIES, template },
@@ -150,22 +182,27 @@ export function isOutdatedRun(
   return hash !== undefined && hash !== part(metadata, 'annotations')[HASH_ANNOTATION];
 }
 
-function workload(
-  resource: Resource,
+/** By default, it has the name and the labels of the resource's main workload. */
+export function workload(
+  resource: KubeObject,
   {
     kind: { apiVersion, kind },
+    name = workloadName(resource),
+    labels = labelsOf(resource),
     spec,
     annotations,
   }: {
     readonly kind: Kind;
+    readonly name?: string;
+    readonly labels?: Readonly<Record<string, string>>;
     readonly spec: JsonObject;
     readonly annotations?: Readonly<Record<string, string>>;
   },
 ): KubeObject & { readonly spec: JsonObject } {
   const metadata = {
-    name: workloadName(resource),
+    name,
     namespace: resource.metadata.namespace ?? 'default',
-    labels: { ...labelsOf(resource), [LABELS.managedBy]: MANAGER },
+    labels: { ...labels, [LABELS.managedBy]: MANAGER },
     annotations: { ...annotations, [HASH_ANNOTATION]: hashOf(spec) },
     ownerReferences: [{ ...referenceTo(resource), controller: true }],
   };

@@ -5,6 +5,8 @@ import type { Component, MatrixKVCluster } from './custom-resource.ts';
 
 export const PEER_PORT = 9080;
 export const CLIENT_PORT = 8080;
+/** A continuous backup serves its metrics and its coverage there. */
+export const FOLLOWER_PORT = 9090;
 
 export const COMPONENTS: readonly Component[] = ['prophet', 'data'];
 
@@ -17,6 +19,8 @@ export const LABELS = {
   clusterId: 'matrixkv.io/cluster-id',
   /** On pods with TLS: their mode. */
   tls: 'matrixkv.io/tls',
+  /** On the pods of continuous backups: the name of the cluster. */
+  follows: 'matrixkv.io/follows',
   /** On the operator's pods. The chart lets no user change it. */
   operator: 'matrixkv.io/operator',
 } as const;

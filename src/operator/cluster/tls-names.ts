@@ -58,6 +58,11 @@ export function issuedSecretName(cluster: MatrixKVCluster, holder: Holder): stri
   return `${secretName(cluster, holder)}-issued`;
 }
 
+/** Names the NetworkPolicy of the continuous backups. */
+export function followersPolicyName(cluster: MatrixKVCluster): string {
+  return `${cluster.metadata.name}-continuous-backups`;
+}
+
 /** Names the NetworkPolicy and the PodMonitor. The suffix avoids a clash with the user's own. */
 export function nodesObjectName({ metadata }: MatrixKVCluster): string {
   return `${metadata.name}-nodes`;

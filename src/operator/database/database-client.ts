@@ -26,6 +26,8 @@ export type Fetch = (
     readonly method: string;
     readonly body?: string;
     readonly timeoutMs: number;
+    /** A longer response is an error. */
+    readonly lengthMax?: number;
     readonly tls: NodeTls | undefined;
   },
 ) => Promise<{ readonly status: number; readonly text: string }>;

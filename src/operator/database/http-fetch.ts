@@ -1,4 +1,4 @@
-// Sends HTTP requests to the nodes of a cluster. The timeout includes reading the body.
+// Sends HTTP requests to the pods of a cluster. The timeout includes reading the body.
 
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
@@ -10,7 +10,7 @@ import type { Fetch } from './database-client.ts';
 import type { NodeTls } from './database-view.ts';
 
 export function httpFetch(clock: Clock): Fetch {
-  return async (url, { method, body, timeoutMs, tls }) => {
+  return async (url, { method, body, timeoutMs, lengthMax, tls }) => {
     const abort = new AbortController();
     const timer = clock.after(timeoutMs, () =>
       abort.abort(new Error(`Request timed out after ${timeoutMs} ms`)),
@@ -22,7 +22,7 @@ export function httpFetch(clock: Clock): Fetch {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         request(url, options, resolve).on('error', reject).end(body);
       });
-      return { status: response.statusCode ?? 0, text: await readText(response) };
+      return { status: response.statusCode ?? 0, text: await readText(response, lengthMax) };
     } catch (error) {
       throw abort.signal.aborted ? abort.signal.reason : error;
     } finally {

@@ -24,6 +24,7 @@ import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { isStopped } from '../status/restore-status.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
+import { type BackedUp, settle, WITHOUT_CLUSTER } from './backed-up.ts';
 import { fullConditionOf, NOT_REPORTED } from './full-condition.ts';
 import { deleteIssuerObjects, inClusterNamespace, isCertificateOf } from './issuer-objects.ts';
 import {
@@ -67,6 +68,8 @@ export interface KeyspaceControllerOptions {
   readonly readCluster: (key: ObjectKey) => Promise<MatrixKVCluster | undefined>;
   /** Returns undefined if the cluster does not exist or is being deleted. */
   readonly observeCluster: (key: ObjectKey) => Promise<World | undefined>;
+  /** Sends no request. Returns undefined until the backups of the cluster are known. */
+  readonly backedUpOf: (resource: MatrixKVKeyspace) => BackedUp | undefined;
 }
 
 interface Context extends KeyspaceControllerOptions {
@@ -97,8 +100,10 @@ export async function reconcileKeyspace(
   const context = { ...options, resource, full: NOT_REPORTED };
   let cluster: World | undefined;
   let ready: Finding | undefined;
+  let backedUp: BackedUp | undefined;
   try {
     cluster = await findCluster(context);
+    backedUp = cluster ? options.backedUpOf(resource) : WITHOUT_CLUSTER;
     ready = await (isDeleted ? finalize(cluster, context) : provide(cluster, context));
   } catch (error) {
     if (error instanceof AssertionError) throw error;
@@ -107,7 +112,7 @@ export async function reconcileKeyspace(
   // The gauge comes first, because the status may be what the operator cannot write.
   exportReady(key, { ...options, ready, cluster });
   if (ready === undefined) return undefined;
-  await writeStatus(ready, context);
+  await writeStatus({ ready, backedUp: settle(resource, backedUp) }, context);
   if (ready.status !== 'True') return REQUEUE_BUSY_MS;
   // A short-lived certificate must be renewed before its last sixth begins.
   return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
@@ -293,11 +298,16 @@ async function patchMetadata(context: Context, change: JsonObject): Promise<void
 }
 
 async function writeStatus(
-  ready: Finding,
+  { ready, backedUp }: { readonly ready: Finding; readonly backedUp: BackedUp | undefined },
   { kube, clock, events, resource, full }: Context,
 ): Promise<void> {
-  const conditions = withTimes({ Ready: ready, Full: full }, { resource, now: clock.wallNow() });
-  const status = { observedGeneration: resource.metadata.generation ?? 0, conditions };
+  const findings = { Ready: ready, Full: full, ...(backedUp && { BackedUp: backedUp.finding }) };
+  const conditions = withTimes(findings, { resource, now: clock.wallNow() });
+  const status = {
+    observedGeneration: resource.metadata.generation ?? 0,
+    ...(backedUp?.period && { restorable: backedUp.period }),
+    conditions,
+  };
   if (hasStatus(resource, status)) return;
   await applyStatus(kube, resource, status);
   const before = conditionOf(resource, 'Full');

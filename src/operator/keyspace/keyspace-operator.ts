@@ -12,6 +12,7 @@ import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
+import { hasOnlyNewPeriod, needsReconcile } from './backed-up.ts';
 import { type ClusterChange, concernsKeyspaces } from './cluster-changes.ts';
 import { isOutdated } from './full-condition.ts';
 import { type KeyspaceControllerOptions, reconcileKeyspace } from './keyspace-controller.ts';
@@ -26,12 +27,14 @@ const STATS = { path: '/v1/stats', shape: { keyspaces: listOf(KEYSPACE_USAGE) } 
 
 export class KeyspaceOperator {
   readonly #database: DatabaseClient;
+  readonly #backedUpOf: KeyspaceOperatorOptions['backedUpOf'];
   readonly #queue: WorkQueue;
   readonly #revoker: NamespaceRevoker;
   readonly #watches: OptionalWatches;
 
   constructor(options: KeyspaceOperatorOptions) {
     this.#database = options.database;
+    this.#backedUpOf = options.backedUpOf;
     const { api: kube, namespaces } = options;
     const isWatched = ({ namespace = '' }: ObjectKey): boolean =>
       namespaces.length === 0 || namespaces.includes(namespace);
@@ -58,7 +61,9 @@ export class KeyspaceOperator {
 
   /** Only the leader may call this. It reconciles every resource that exists or appears. */
   start(): void {
-    this.#watches.watch({ kind: KINDS.keyspace }, (resource) => this.#add(keyOf(resource)));
+    this.#watches.watch({ kind: KINDS.keyspace }, (resource, change, previous) => {
+      if (change === 'gone' || !hasOnlyNewPeriod(resource, previous)) this.#add(keyOf(resource));
+    });
     this.#watches.watch({ kind: KINDS.service, labelSelector: ALL_KEYSPACES }, ({ metadata }) => {
       const name = metadata.labels?.[LABELS.instance];
       if (name) this.#add({ namespace: metadata.namespace, name });
@@ -70,10 +75,19 @@ export class KeyspaceOperator {
     for (const key of this.#watches.keysOf(KINDS.keyspace, keyOf(change.cluster))) this.#add(key);
   }
 
+  /** Requeues the cluster's keyspaces, or the named one, if their status has become outdated. */
+  backupsChanged(cluster: ObjectKey, keyspace?: string): void {
+    for (const resource of this.#watches.resourcesOf(KINDS.keyspace, cluster)) {
+      if (keyspace !== undefined && keyspace !== storedNameOf(resource)) continue;
+      if (needsReconcile(resource, this.#backedUpOf(resource))) this.#add(keyOf(resource));
+    }
+  }
+
   /** Runs the cluster-wide keyspace checks through a node that has just responded. */
   checkCluster(cluster: ObjectKey, node: NodeEndpoint): void {
     void this.#revoker.check(cluster, node);
     void this.#checkFullness(cluster, node);
+    this.backupsChanged(cluster);
   }
 
   async close(): Promise<void> {

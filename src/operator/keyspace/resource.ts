@@ -10,12 +10,14 @@ import { quantityOf } from '../cluster/quantity.ts';
 import { count, duration, quantity } from '../cluster/spec-fields.ts';
 import { KEYSPACE_APPLICATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import type { Period } from '../status/period.ts';
 import { storedNameOf } from './stored-name.ts';
 
 export interface MatrixKVKeyspace extends KubeObject {
   readonly spec?: JsonObject;
   readonly status?: {
     readonly observedGeneration?: number;
+    readonly restorable?: Period;
     readonly conditions?: readonly ClusterCondition[];
   };
 }

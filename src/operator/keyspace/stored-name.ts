@@ -2,6 +2,7 @@
 
 import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import type { ObjectKey } from '../kube/kube-client.ts';
+import { keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 
 export function isCrossNamespace(resource: KubeObject): boolean {
@@ -13,8 +14,15 @@ export function isCrossNamespace(resource: KubeObject): boolean {
  * with a digit. The result may be too long for a keyspace.
  */
 export function storedNameOf(resource: KubeObject): string {
-  const { name, namespace = 'default' } = resource.metadata;
-  return isCrossNamespace(resource) ? `${namespace.length}ns-${namespace}-${name}` : name;
+  return storedNameIn(clusterKeyOf(resource).namespace, keyOf(resource));
+}
+
+export function storedNameIn(
+  clusterNamespace: string | undefined,
+  { name, namespace }: ObjectKey,
+): string {
+  if (namespace === undefined || namespace === clusterNamespace) return name;
+  return `${namespace.length}ns-${namespace}-${name}`;
 }
 
 /** The resource in another namespace to which the keyspace belongs, whether or not it exists. */

@@ -87,12 +87,15 @@ export class Connections {
   }
 }
 
-export async function readText(response: IncomingMessage): Promise<string> {
+export async function readText(
+  response: IncomingMessage,
+  lengthMax = RESPONSE_BYTES_MAX,
+): Promise<string> {
   response.setEncoding('utf8');
   let text = '';
   for await (const part of response as AsyncIterable<string>) {
     text += part;
-    if (text.length > RESPONSE_BYTES_MAX) throw new Error('the response is too large');
+    if (text.length > lengthMax) throw new Error('the response is too large');
   }
   return text;
 }

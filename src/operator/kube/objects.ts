@@ -203,6 +203,8 @@ export interface Job extends KubeObject {
     /** The numbers of pods that have ended, including those that were deleted. */
     readonly succeeded?: number;
     readonly failed?: number;
+    /** The number of pods that run. */
+    readonly ready?: number;
     readonly conditions?: readonly Condition[];
   };
 }

@@ -5,9 +5,17 @@ import { isIP } from 'node:net';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { allowedNamespacesOf } from '../cluster/allowed-namespaces.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { CLIENT_PORT, instanceLabels, LABELS, PEER_PORT, selectorOf } from '../cluster/names.ts';
+import {
+  CLIENT_PORT,
+  FOLLOWER_PORT,
+  instanceLabels,
+  LABELS,
+  PEER_PORT,
+  selectorOf,
+} from '../cluster/names.ts';
 import {
   type CertificateProfile,
+  followersPolicyName,
   issuedSecretName,
   nodesObjectName,
   secretName,
@@ -86,22 +94,13 @@ export function networkPolicy(
   { tls, options }: { readonly tls: TlsSpec; readonly options: TlsOptions },
 ): KubeObject {
   const { clients } = tls.networkPolicy;
-  const ports = (...numbers: number[]): JsonObject[] =>
-    numbers.map((port) => ({ port, protocol: 'TCP' }));
-  const operators = OPERATOR_LABELS.map((matchLabels) => ({
-    namespaceSelector: {
-      matchLabels: { [NAMESPACE_LABEL]: options.operatorNamespace },
-    },
-    podSelector: { matchLabels },
-  }));
-  const scrapers = options.metricsFrom.length > 0 ? options.metricsFrom : [ANY_PROMETHEUS];
   const values = allowedNamespacesOf(cluster).map(({ name }) => name);
   const tenants = {
     namespaceSelector: { matchExpressions: [{ key: NAMESPACE_LABEL, operator: 'In', values }] },
   };
   const ingress = [
     { from: [{ podSelector: {} }] },
-    { from: [...operators, ...scrapers], ports: ports(CLIENT_PORT) },
+    { from: monitorsOf(options), ports: ports(CLIENT_PORT) },
     // A rule with an empty `from` would admit everyone.
     ...(clients.length === 0 ? [] : [{ from: clients, ports: ports(CLIENT_PORT, PEER_PORT) }]),
     ...(values.length === 0 ? [] : [{ from: [tenants], ports: ports(CLIENT_PORT) }]),
@@ -117,6 +116,39 @@ export function networkPolicy(
       },
     },
   );
+}
+
+/**
+ * A continuous backup reports its keyspaces and the errors of its location, which no tenant may
+ * read. The policy also admits the operator where the namespace denies ingress by default.
+ */
+export function followersPolicy(cluster: MatrixKVCluster, options: TlsOptions): KubeObject {
+  const spec = {
+    podSelector: { matchLabels: { [LABELS.follows]: cluster.metadata.name } },
+    policyTypes: ['Ingress'],
+    ingress: [
+      { from: [{ podSelector: {} }] },
+      { from: monitorsOf(options), ports: ports(FOLLOWER_PORT) },
+    ],
+  };
+  return ownedObject(
+    cluster,
+    { ...KINDS.networkPolicy, name: followersPolicyName(cluster) },
+    { spec },
+  );
+}
+
+/** The operator, and the pods that scrape metrics. */
+function monitorsOf({ operatorNamespace, metricsFrom }: TlsOptions): readonly JsonObject[] {
+  const operators = OPERATOR_LABELS.map((matchLabels) => ({
+    namespaceSelector: { matchLabels: { [NAMESPACE_LABEL]: operatorNamespace } },
+    podSelector: { matchLabels },
+  }));
+  return [...operators, ...(metricsFrom.length > 0 ? metricsFrom : [ANY_PROMETHEUS])];
+}
+
+function ports(...numbers: number[]): readonly JsonObject[] {
+  return numbers.map((port) => ({ port, protocol: 'TCP' }));
 }
 
 /** Scrapes the pods that have TLS, with the same target labels as the chart's own PodMonitor. */

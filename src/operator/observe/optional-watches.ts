@@ -5,7 +5,7 @@ import { sleep } from '../../lib/kernel/clock.ts';
 import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { type Kind, KubeError, type ObjectKey, type Where } from '../kube/kube-client.ts';
-import { ObjectCache } from '../kube/object-cache.ts';
+import { type Listener, ObjectCache } from '../kube/object-cache.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import type { ProcessPorts } from '../kube/process-ports.ts';
@@ -39,7 +39,7 @@ export class OptionalWatches {
 
   watch(
     scope: { readonly kind: Kind; readonly labelSelector?: string },
-    listener: (object: KubeObject) => void,
+    listener: Listener<KubeObject>,
   ): void {
     const { namespaces } = this.#options;
     for (const namespace of namespaces.length > 0 ? namespaces : [undefined]) {
@@ -50,10 +50,22 @@ export class OptionalWatches {
     }
   }
 
+  /** The objects that are known so far. */
+  list(kind: Kind): readonly KubeObject[] {
+    return this.#caches.flatMap((cache) => (cache.kind === kind ? cache.list() : []));
+  }
+
+  /** Whether all objects of the kind are known. */
+  isSynced(kind: Kind): boolean {
+    const caches = this.#caches.filter((cache) => cache.kind === kind);
+    return caches.length > 0 && caches.every((cache) => cache.isSynced);
+  }
+
   /** The resources of the cluster that are known so far. */
   resourcesOf(kind: Kind, cluster: ObjectKey): readonly KubeObject[] {
-    const all = this.#caches.flatMap((cache) => (cache.kind === kind ? cache.list() : []));
-    return all.filter((resource) => formatKey(clusterKeyOf(resource)) === formatKey(cluster));
+    return this.list(kind).filter(
+      (resource) => formatKey(clusterKeyOf(resource)) === formatKey(cluster),
+    );
   }
 
   keysOf(kind: Kind, cluster: ObjectKey): readonly ObjectKey[] {

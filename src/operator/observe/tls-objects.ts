@@ -5,7 +5,13 @@
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { instanceLabels } from '../cluster/names.ts';
 import { hasLabels, isOwnObject } from '../cluster/ownership.ts';
-import { issuedSecretName, nodesObjectName, secretName, trustName } from '../cluster/tls-names.ts';
+import {
+  followersPolicyName,
+  issuedSecretName,
+  nodesObjectName,
+  secretName,
+  trustName,
+} from '../cluster/tls-names.ts';
 import { HOLDERS } from '../cluster/tls-spec.ts';
 import { KINDS, type Kind, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import type { ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
@@ -15,7 +21,7 @@ import { describeConflict } from './conflicts.ts';
 export interface TlsObjects {
   readonly trust: ConfigMap | undefined;
   readonly secrets: readonly Secret[];
-  /** The NetworkPolicy, the PodMonitor and the Certificates. */
+  /** The NetworkPolicies, the PodMonitor and the Certificates. */
   readonly others: readonly KubeObject[];
   /** The foreign Secrets. `withConflicts` finds the other kinds. */
   readonly conflicts: readonly { readonly name: string; readonly message: string }[];
@@ -47,7 +53,7 @@ export async function readTlsObjects(
   const [maps, secrets, policies, ...optional] = await Promise.all([
     read(KINDS.configMap, [trustName(cluster)]),
     read(KINDS.secret, [secretName(cluster, 'ca'), ...published]),
-    read(KINDS.networkPolicy, [nodesObjectName(cluster)]),
+    read(KINDS.networkPolicy, [nodesObjectName(cluster), followersPolicyName(cluster)]),
     readOptional(KINDS.podMonitor, [nodesObjectName(cluster)]),
     readOptional(KINDS.certificate, published),
   ]).catch(explainForbidden);

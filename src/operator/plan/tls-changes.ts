@@ -12,7 +12,13 @@ import { authoritiesToTrust, type TlsWorld } from '../model/rotation.ts';
 import { activeTlsOf, modesInUse, nextMode } from '../model/tls-mode.ts';
 import { includesAuthority } from '../model/tls-state.ts';
 import type { World } from '../model/world.ts';
-import { certificate, networkPolicy, podMonitor, trustConfigMap } from '../objects/tls-objects.ts';
+import {
+  certificate,
+  followersPolicy,
+  networkPolicy,
+  podMonitor,
+  trustConfigMap,
+} from '../objects/tls-objects.ts';
 import { ownAuthoritiesOf, profileFor, renewCertificates } from '../policies/renew-certificates.ts';
 
 const OPTIONAL_KINDS = [KINDS.networkPolicy, KINDS.podMonitor, KINDS.certificate];
@@ -34,7 +40,7 @@ export function desiredTlsObjects(world: World): readonly KubeObject[] {
     }
   }
   if (spec.networkPolicy.isEnabled && needsNetworkPolicy(world)) {
-    objects.push(networkPolicy(cluster, { tls: spec, options }));
+    objects.push(networkPolicy(cluster, { tls: spec, options }), followersPolicy(cluster, options));
   }
   if (options.podMonitors !== undefined && tls.hasPodMonitors) {
     objects.push(podMonitor(cluster, options.podMonitors));

@@ -25,6 +25,7 @@ export const ACCEPTED: readonly JsonObject[] = [
   { destination: { persistentVolumeClaim: { claimName: 'backups', path: 'demo' } } },
   { timeZone: 'America/Argentina/Buenos_Aires', rate: '64MiB', timeout: '1h30m', keep: 1 },
   { keyspace: 'tenant', schedule: undefined, continuous: { fullEvery: '6h' } },
+  { keyspace: 'team-a/tenant', verifyEvery: '0s' },
   { pod: { resources: { limits: { cpu: 0.5 } }, tolerations: [{ operator: 'Exists' }] } },
 ];
 
@@ -53,7 +54,8 @@ export const REJECTED: readonly (readonly [change: JsonObject, message: RegExp])
   [{ schedule: undefined }, /either schedule or continuous/],
   [{ continuous: {} }, /either schedule or continuous/],
   [{ schedule: undefined, continuous: { fullEvery: '5s' } }, /fullEvery.*at least 1m/],
-  [{ keyspace: 'kv/tenant' }, /spec.keyspace.*name of a MatrixKVKeyspace/],
+  [{ keyspace: 'a/b/c' }, /spec.keyspace.*name of a MatrixKVKeyspace/],
+  [{ verifyEvery: '30s' }, /spec.verifyEvery.*at least 1m/],
   [{ keep: 0 }, /spec.keep/],
   [{ rate: '50Mi' }, /spec.rate.*such as 50MB/],
   [{ timeout: '1d' }, /spec.timeout.*such as 30m/],

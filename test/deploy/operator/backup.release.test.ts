@@ -112,6 +112,7 @@ async function validate(t: TestContext): Promise<void> {
   const examples = [
     [KINDS.backup, 'schedule'],
     [KINDS.backup, 'continuous'],
+    [KINDS.backup, 'tenant'],
     [KINDS.restore, 'restore'],
     [KINDS.restore, 'restore-keyspace'],
   ] as const;

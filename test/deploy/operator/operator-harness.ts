@@ -108,6 +108,8 @@ export class Scenario {
   clusterVersion = 2;
   /** The URL of a real node, which serves the requests about keyspaces and users. */
   keyspaceNode: string | undefined;
+  /** The URL of a real `mkv backup follow`, which stands for every pod of a continuous backup. */
+  follower: string | undefined;
   /** The operator watches these too. */
   otherNamespaces: readonly string[] = [];
   /** The warnings that the operator logged about backups and keyspaces. */
@@ -156,13 +158,19 @@ export class Scenario {
     const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
     const gauges = { replace: this.gauges.set.bind(this.gauges) };
     const optional = { ...common, api, events, gauges, observer, namespaces };
-    const backups = new BackupOperator({ ...optional, ...images });
+    const backups: BackupOperator = new BackupOperator({
+      ...optional,
+      ...images,
+      fetch: (url, request) => this.#askFollower(new URL(url), request),
+      onChange: (cluster, keyspace) => keyspaces.backupsChanged(cluster, keyspace),
+    });
     const database = new DatabaseClient((url, request) => this.#respond(new URL(url), request));
     const keyspaces = new KeyspaceOperator({
       ...optional,
       database,
       readCluster: (key) => watches.get(KINDS.cluster, key),
       observeCluster: (key) => controller.observe(key),
+      backedUpOf: (resource) => backups.backedUpOf(resource),
     });
     let isListed = false;
     const watches = new Watches({
@@ -331,6 +339,11 @@ export class Scenario {
     const isHealth = pathname === '/v1/health';
     const body = isHealth ? await this.#respondAsNode() : this.#respondAsProphet(pathname);
     return { status: 200, text: JSON.stringify(body) };
+  }
+
+  async #askFollower({ pathname }: URL, request: Parameters<Fetch>[1]): ReturnType<Fetch> {
+    if (this.follower === undefined) throw new Error('No follower responds');
+    return await httpFetch(this.#clock)(this.follower + pathname, request);
   }
 
   /** Like a node that has loaded the current contents of its volume. */

@@ -31,6 +31,9 @@ spec:
         - {name: Stale, type: string, jsonPath: '.status.conditions[?(@.type=="Stale")].status'}
         - {name: Last backup, type: date, jsonPath: .status.lastBackup.takenAt}
         - {name: Keys, type: integer, jsonPath: .status.lastBackup.keys}
+        - {name: From, type: date, jsonPath: .status.restorable.from}
+        - {name: Until, type: date, jsonPath: .status.restorable.until}
+        - {name: Verified, type: string, jsonPath: '.status.conditions[?(@.type=="Verified")].reason'}
         - {name: Bytes, type: integer, jsonPath: .status.lastBackup.sizeBytes, priority: 1}
         - {name: Backup, type: string, jsonPath: .status.lastBackup.name, priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
@@ -73,10 +76,12 @@ spec:
                 keyspace:
                   type: string
                   maxLength: 58
-                  description: The only MatrixKVKeyspace to back up. The pod then uses its certificate instead of an administrator's. Immutable.
+                  description: >-
+                    The only MatrixKVKeyspace to back up. With a name, the pod uses its certificate instead of an administrator's. With
+                    NAMESPACE/NAME, it may be in any namespace, and continuous backups share a pod. Immutable.
                   x-kubernetes-validations:
-                    - rule: self.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                      message: 'must be the name of a MatrixKVKeyspace in the same namespace'
+                    - rule: self.matches('^([a-z0-9][-a-z0-9]*/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                      message: 'must be the name of a MatrixKVKeyspace in the same namespace, or NAMESPACE/NAME'
                 continuous:
                   type: object
                   description: Saves every change of the keyspace, or of all keyspaces, for a restore to any moment. It covers neither native keys nor the users of the cluster. Use it instead of schedule.
@@ -85,7 +90,7 @@ spec:
                       type: string
                       maxLength: 16
                       default: 24h
-                      description: How often each keyspace gets a full backup, which keep counts.
+                      description: How often each keyspace gets a full backup.
                       x-kubernetes-validations:
                         - rule: self.matches('^([0-9]+(s|m|h))+$') && duration(self) >= duration('1m')
                           message: 'must be a duration of at least 1m, such as 6h'
@@ -114,7 +119,7 @@ spec:
                         prefix:
                           type: string
                           maxLength: 512
-                          description: The folder in the bucket, such as prod/demo. Each schedule needs its own.
+                          description: The folder in the bucket, such as prod/demo.
                           x-kubernetes-validations:
                             - rule: self.matches('^[^/]+(/[^/]+)*/?$') && !self.matches('(^|/)[.][.]?(/|$)')
                               message: 'must be a relative path such as prod/demo, without . or .. segments'
@@ -162,7 +167,7 @@ spec:
                         path:
                           type: string
                           maxLength: 512
-                          description: The directory on the volume, such as prod/demo. Each schedule needs its own.
+                          description: The directory on the volume, such as prod/demo.
                           x-kubernetes-validations:
                             - rule: self.matches('^[^/]+(/[^/]+)*/?$') && !self.matches('(^|/)[.][.]?(/|$)')
                               message: 'must be a relative path such as prod/demo, without . or .. segments'
@@ -228,7 +233,7 @@ spec:
                   minimum: 1
                   maximum: 100000
                   default: 7
-                  description: The number of backups to keep. Each successful run deletes the older ones of this cluster. With keyspace or continuous, the number applies to each keyspace.
+                  description: The number of backups to keep. Each successful run deletes the older ones of this resource. A continuous backup keeps a window of keep times fullEvery.
                 rate:
                   type: string
                   maxLength: 16
@@ -244,6 +249,14 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches('^([0-9]+(s|m|h))+$') && duration(self) >= duration('1s')
                       message: 'must be a duration such as 30m or 6h'
+                verifyEvery:
+                  type: string
+                  maxLength: 16
+                  default: 24h
+                  description: How often a Job downloads and checks everything that the destination can restore. 0s turns that off.
+                  x-kubernetes-validations:
+                    - rule: self.matches('^([0-9]+(s|m|h))+$') && (duration(self) == duration('0s') || duration(self) >= duration('1m'))
+                      message: 'must be 0s, or a duration of at least 1m, such as 168h'
                 pod:
                   type: object
                   description: The resources, scheduling and metadata of the pod that runs mkv.
@@ -312,6 +325,7 @@ spec:
                     completedAt: {type: string, format: date-time, description: When the Job completed.}
                     name: {type: string, maxLength: 4096, description: 'The name of the backup. Like the next fields, it is absent if the pod was deleted before the operator saw it.'}
                     takenAt: {type: string, format: date-time, description: The moment whose data the backup holds.}
+                    oldestTakenAt: {type: string, format: date-time, description: The moment of the oldest complete backup that the schedule kept.}
                     keys: {type: integer, format: int64, description: The number of keys.}
                     sizeBytes: {type: integer, format: int64, description: The size of the backup.}
                     incomplete: {type: boolean, description: The backup lacks native keys or keyspaces that could not be read.}
@@ -324,6 +338,24 @@ spec:
                     time: {type: string, format: date-time, description: When it failed.}
                     reason: {type: string, maxLength: 1024, description: 'CommandFailed, PodFailed, PodNotStarted, or the reason of the Job, such as DeadlineExceeded.'}
                     message: {type: string, maxLength: 32768, description: The cause.}
+                location: {type: string, maxLength: 2048, description: The destination that restorable and lastVerification describe.}
+                restorable:
+                  type: object
+                  description: The period that the backups cover. With several keyspaces, from is the oldest moment of any, and the other fields apply to all that are not behind.
+                  properties:
+                    from: {type: string, format: date-time, description: The oldest moment that can be restored.}
+                    gaplessFrom: {type: string, format: date-time, description: 'With a continuous backup, every moment from this one to until can be restored.'}
+                    until: {type: string, format: date-time, description: The newest moment that is known to be saved.}
+                lastVerification:
+                  type: object
+                  description: The most recent verification that reached a result.
+                  properties:
+                    completedAt: {type: string, format: date-time, description: When its Job ended.}
+                    backups: {type: integer, format: int64, description: The number of backups that it verified.}
+                    keyspaces: {type: integer, format: int64, description: The number of keyspaces that it verified.}
+                    damage: {type: string, maxLength: 32768, description: The first problem. Absent if the destination is intact.}
+                    damagedKeyspaces: {type: array, maxItems: 10, items: {type: string, maxLength: 253}, description: The first ten damaged keyspaces.}
+                nextVerificationAt: {type: string, format: date-time, description: When the next verification is due.}
                 conditions:
                   type: array
                   maxItems: 16
@@ -334,7 +366,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Stale, Stalled after a failure, or Incomplete while the last backup lacks native keys or keyspaces.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Stale, Verified, Stalled after a failure, Incomplete while some data is not saved, or PruningPaused.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

@@ -29,6 +29,9 @@ spec:
         - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
         - {name: Full, type: string, jsonPath: '.status.conditions[?(@.type=="Full")].status'}
         - {name: Space, type: string, jsonPath: '.status.conditions[?(@.type=="Full")].reason'}
+        - {name: Backup, type: string, jsonPath: '.status.conditions[?(@.type=="BackedUp")].reason'}
+        - {name: From, type: date, jsonPath: .status.restorable.from}
+        - {name: Until, type: date, jsonPath: .status.restorable.until}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
@@ -104,6 +107,13 @@ spec:
               description: The observed state, written by the operator.
               properties:
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes. It is -1 until the operator has seen the resource.}
+                restorable:
+                  type: object
+                  description: The period that the backups of the keyspace cover. It is refreshed every five minutes, and absent if no backup is known to hold the keyspace.
+                  properties:
+                    from: {type: string, format: date-time, description: The oldest moment that can be restored.}
+                    gaplessFrom: {type: string, format: date-time, description: 'With a continuous backup, every moment from this one to until can be restored.'}
+                    until: {type: string, format: date-time, description: The newest moment that is known to be saved.}
                 conditions:
                   type: array
                   maxItems: 16
@@ -114,7 +124,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: Ready or Full.}
+                      type: {type: string, maxLength: 316, description: 'Ready, Full or BackedUp.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

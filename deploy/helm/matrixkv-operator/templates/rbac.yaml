@@ -47,7 +47,7 @@
 # A continuous backup runs in a Deployment. OpenShift requires delete to adopt one.
 - apiGroups: [apps]
   resources: [deployments]
-  verbs: [get, create, patch, delete]
+  verbs: [get, list, create, patch, delete]
 # The operator patches a Job only to adopt it, and deletes one only if it is stuck or its spec was corrected.
 - apiGroups: [batch]
   resources: [jobs]

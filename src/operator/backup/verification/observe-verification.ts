@@ -1,0 +1,60 @@
+// Gathers what the verification of a MatrixKVBackup depends on.
+
+import { LABELS } from '../../cluster/names.ts';
+import { hasLabels } from '../../cluster/ownership.ts';
+import { KINDS, type Kind, type KubeClient } from '../../kube/kube-client.ts';
+import type { Job, KubeObject, Pod } from '../../kube/objects.ts';
+import type { VerificationWorld } from '../backup-world.ts';
+import { timeOf } from '../job-outcome.ts';
+import {
+  selectorFor,
+  VERIFICATION,
+  verificationLabelsOf,
+  verificationName,
+  volumeLabelsOf,
+} from '../names.ts';
+import { type MatrixKVBackup, readSharedBackupSpec } from '../resources.ts';
+
+/** A Job whose pod has not started by then no longer holds up those of other backups. */
+const START_MS = 120_000;
+
+interface Sources {
+  readonly kube: KubeClient;
+  /** The objects of all backups and restores, from the informer caches. */
+  readonly cached: (kind: Kind) => readonly KubeObject[];
+  readonly now: number;
+}
+
+export async function observeVerification(
+  resource: MatrixKVBackup,
+  { kube, cached, now }: Sources,
+): Promise<VerificationWorld> {
+  const { namespace } = resource.metadata;
+  const job = await kube.get(KINDS.job, { namespace, name: verificationName(resource) });
+  const labelSelector = selectorFor(verificationLabelsOf(resource));
+  const pods = job && (await kube.list(KINDS.pod, { namespace, labelSelector }));
+  const nearby = (kind: Kind): readonly KubeObject[] =>
+    cached(kind).filter(({ metadata }) => metadata.namespace === namespace);
+  const running = nearby(KINDS.job).filter((one) => isVerification(one) && isRunning(one, now));
+  const volume = volumeLabelsOf(readSharedBackupSpec(resource).location);
+  const waiting = nearby(KINDS.pod).filter(
+    (pod: Pod) =>
+      volume && hasLabels(pod, volume) && !isVerification(pod) && pod.status?.phase === 'Pending',
+  );
+  const times = waiting.map(({ metadata }) => timeOf(metadata.creationTimestamp));
+  return {
+    job,
+    pods: pods?.items ?? [],
+    running: running.length,
+    volumeWantedSince: times.length > 0 ? Math.min(...times) : undefined,
+  };
+}
+
+function isVerification({ metadata }: KubeObject): boolean {
+  return metadata.labels?.[LABELS.component] === VERIFICATION;
+}
+
+function isRunning({ metadata, status = {} }: Job, now: number): boolean {
+  if (status.succeeded || status.failed) return false;
+  return (status.ready ?? 0) > 0 || now - timeOf(metadata.creationTimestamp) < START_MS;
+}
