@@ -65,6 +65,7 @@ export function ruleFile(): object {
   const ofOperator = [
     backupAlert(),
     incompleteBackupAlert(),
+    ...verificationAlerts(),
     unreadyKeyspaceAlert(),
     operatorAlert(),
   ];
@@ -366,13 +367,14 @@ function backupAlert(): Alert {
   return {
     name: 'MatrixKVBackupStale',
     severity: 'warning',
-    // The operator knows the schedule. Its gauge moves to another replica in a failover.
+    // The operator knows the schedule. Its gauge moves to another replica in a failover, and is -1
+    // if it cannot reach a continuous backup.
     when: [
-      `max by (namespace, name) (${acrossFailover('matrixkv_operator_backup_condition{type="Stale"}')}) == 1`,
+      `max by (namespace, name) (${acrossFailover('matrixkv_operator_backup_condition{type="Stale"}')}) != 0`,
     ],
     for: '15m',
-    summary: 'A MatrixKV backup schedule produces no backups.',
-    description: `MatrixKVBackup ${NAMESPACE}{{ $labels.name }} has missed two scheduled times, or has never succeeded.`,
+    summary: 'A MatrixKVBackup saves no data.',
+    description: `MatrixKVBackup ${NAMESPACE}{{ $labels.name }} has missed two scheduled times, has never succeeded, or is not known to save changes.`,
   };
 }
 
@@ -385,6 +387,31 @@ function incompleteBackupAlert(): Alert {
     summary: 'The last MatrixKV backup is incomplete.',
     description: `The last backup of MatrixKVBackup ${NAMESPACE}{{ $labels.name }} could not read all data.`,
   };
+}
+
+function verificationAlerts(): readonly Alert[] {
+  const latest = (gauge: string): string =>
+    `max by (namespace, name) (${withOwnNamespace(acrossFailover(gauge))})`;
+  const damaged = `${latest('matrixkv_operator_backup_damaged')} == 1`;
+  const verified = latest('matrixkv_operator_backup_condition{type="Verified"}');
+  return [
+    {
+      name: 'MatrixKVBackupDamaged',
+      severity: 'critical',
+      when: [damaged],
+      summary: 'MatrixKV backups are corrupt or missing.',
+      description: `The location of MatrixKVBackup ${NAMESPACE}{{ $labels.name }} has data that cannot be restored.`,
+    },
+    {
+      name: 'MatrixKVBackupNotVerified',
+      severity: 'warning',
+      when: [`${verified} == 0 unless ${damaged}`],
+      // The operator retries a failed verification every 15 minutes.
+      for: '1h',
+      summary: 'MatrixKV backups are not verified.',
+      description: `The verification of MatrixKVBackup ${NAMESPACE}{{ $labels.name }} cannot run, or is overdue.`,
+    },
+  ];
 }
 
 function followerAlert(): Alert {

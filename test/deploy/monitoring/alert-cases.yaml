@@ -709,6 +709,16 @@ tests:
         exp_samples:
           - {labels: '{alertname="MatrixKVBackupStale",severity="warning",namespace="kv",name="nightly"}', value: 1}
 
+  - name: MatrixKVBackupStale fires if the operator cannot reach a continuous backup
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Stale",instance="op0"}', values: -1x30}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVBackupStale",severity="warning",namespace="kv",name="nightly"}', value: 1}
+
   - name: MatrixKVBackupStale is silent for a failed run, and while a resumed schedule catches up
     interval: 1m
     input_series:
@@ -730,6 +740,39 @@ tests:
     interval: 1m
     input_series:
       - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Incomplete",instance="op0"}', values: 0x39}
+    promql_expr_test: *silent
+
+  - name: MatrixKVBackupDamaged fires alone for a damaged location
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_damaged{namespace="kv",name="nightly",instance="op0"}', values: 1x90}
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Verified",instance="op0"}', values: 0x90}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVBackupDamaged",severity="critical",namespace="kv",name="nightly"}', value: 1}
+
+  - name: MatrixKVBackupDamaged is silent for an intact location
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_damaged{namespace="kv",name="nightly",instance="op0"}', values: 0x39}
+    promql_expr_test: *silent
+
+  - name: MatrixKVBackupNotVerified fires if the verification keeps failing
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Verified",instance="op0"}', values: 0x90}
+    promql_expr_test:
+      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="MatrixKVBackupNotVerified",severity="warning",namespace="kv",name="nightly"}', value: 1}
+
+  - name: MatrixKVBackupNotVerified is silent before the first backup, and for one failure
+    interval: 1m
+    input_series:
+      - {series: 'matrixkv_operator_backup_condition{namespace="kv",name="nightly",type="Verified",instance="op0"}', values: -1x90 0x20 1x90}
     promql_expr_test: *silent
 
   - name: MatrixKVKeyspaceNotReady fires, also across a failover of the operator

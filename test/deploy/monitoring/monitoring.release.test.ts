@@ -71,6 +71,8 @@ const HEALTHY: Expected = {
 const NEED_BACKUP_PROCESSES = new Set([
   'MatrixKVContinuousBackupLagging',
   'MatrixKVBackupIncomplete',
+  'MatrixKVBackupDamaged',
+  'MatrixKVBackupNotVerified',
 ]);
 
 const programs = { prometheus: findProgram('prometheus'), kube: findProgram('kube') };

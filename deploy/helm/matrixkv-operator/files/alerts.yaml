@@ -239,13 +239,13 @@ groups:
           description: The continuous backup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} {{ if $labels.keyspace }}is {{ $value | humanizeDuration }} behind keyspace {{ $labels.keyspace }}{{ else }}has stopped{{ end }}.
           runbook: docs/operate/runbook.md#matrixkvcontinuousbackuplagging
       - alert: MatrixKVBackupStale
-        expr: max by (namespace, name) (last_over_time((matrixkv_operator_backup_condition{type="Stale"})[2m:15s])) == 1
+        expr: max by (namespace, name) (last_over_time((matrixkv_operator_backup_condition{type="Stale"})[2m:15s])) != 0
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: A MatrixKV backup schedule produces no backups.
-          description: MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} has missed two scheduled times, or has never succeeded.
+          summary: A MatrixKVBackup saves no data.
+          description: MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} has missed two scheduled times, has never succeeded, or is not known to save changes.
           runbook: docs/operate/runbook.md#matrixkvbackupstale
       - alert: MatrixKVBackupIncomplete
         expr: max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_backup_condition{type="Incomplete"})[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 1
@@ -255,6 +255,23 @@ groups:
           summary: The last MatrixKV backup is incomplete.
           description: The last backup of MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} could not read all data.
           runbook: docs/operate/runbook.md#matrixkvbackupincomplete
+      - alert: MatrixKVBackupDamaged
+        expr: max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_backup_damaged)[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: MatrixKV backups are corrupt or missing.
+          description: The location of MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} has data that cannot be restored.
+          runbook: docs/operate/runbook.md#matrixkvbackupdamaged
+      - alert: MatrixKVBackupNotVerified
+        expr: max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_backup_condition{type="Verified"})[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 0 unless max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_backup_damaged)[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: MatrixKV backups are not verified.
+          description: The verification of MatrixKVBackup {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.name }} cannot run, or is overdue.
+          runbook: docs/operate/runbook.md#matrixkvbackupnotverified
       - alert: MatrixKVKeyspaceNotReady
         expr: max by (namespace, name) (label_replace(last_over_time((matrixkv_operator_keyspace_ready)[2m:15s]), "namespace", "$1", "exported_namespace", "(.+)")) == 0
         for: 15m
