@@ -7,6 +7,7 @@ import { isIPv4 } from 'node:net';
 import { parse } from 'yaml';
 import { must } from '../../src/lib/kernel/assert.ts';
 import type { BackupStatus, RestoreStatus } from '../../src/operator/backup/resources.ts';
+import { conditionOf } from '../../src/operator/model/world.ts';
 import { BUCKET, Seaweed, SKIP_WITHOUT_SEAWEED, WRITER } from '../cli/backup/seaweed.ts';
 import { run } from './command.ts';
 import { untilTrue } from './database.ts';
@@ -52,8 +53,17 @@ export async function applyExample(
   await apply({ ...example, metadata, spec: { ...example.spec, ...spec } });
 }
 
-export function locationOf({ endpoint }: Seaweed): object {
-  return { s3: { endpoint, bucket: BUCKET, prefix: PREFIX, credentialsSecret: 's3' } };
+export function locationOf({ endpoint }: Seaweed, prefix = PREFIX): object {
+  return { s3: { endpoint, bucket: BUCKET, prefix, credentialsSecret: 's3' } };
+}
+
+export async function untilVerified(namespace: string, backup: string): Promise<void> {
+  await untilStatus(
+    namespace,
+    `backups/${backup}`,
+    (status) =>
+      conditionOf({ status }, 'Verified')?.reason === 'Intact' && status.lastVerification?.backups,
+  );
 }
 
 export async function untilStatus(

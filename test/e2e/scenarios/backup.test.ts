@@ -14,6 +14,7 @@ import {
   SKIP_WITHOUT_S3,
   startS3,
   untilStatus,
+  untilVerified,
 } from '../backups.ts';
 import { run } from '../command.ts';
 import { CONFIG } from '../database.ts';
@@ -79,6 +80,13 @@ async function fillAndBackUp(s3: Seaweed): Promise<string> {
   await applyExample('schedule', OLD, { destination: locationOf(s3), schedule: '* * * * *' });
   const { lastBackup } = await untilStatus(OLD, 'backups/nightly', (one) => one.lastBackup);
   assert.equal(lastBackup?.keys, ENTRIES.length);
+  await untilVerified(OLD, 'nightly');
+  const { restorable } = await untilStatus(
+    OLD,
+    'backups/nightly',
+    (one) => one.lastBackup?.name !== lastBackup?.name,
+  );
+  assert.equal(restorable?.from, lastBackup?.takenAt);
   return token;
 }
 
@@ -120,6 +128,8 @@ async function backUpToVolume(): Promise<void> {
   await kubectl('create', 'job', 'now', '--from=cronjob/nightly-backup', '-n', NEW);
   const { lastBackup } = await untilStatus(NEW, 'backups/nightly', (one) => one.lastBackup);
   assert.deepEqual([lastBackup?.job, lastBackup?.keys], ['now', ENTRIES.length]);
+  await applyExample('schedule', NEW, { destination });
+  await untilVerified(NEW, 'nightly');
 }
 
 /** Creates the namespace, the two Secrets and the cluster. */

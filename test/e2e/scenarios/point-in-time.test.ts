@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { conditionOf } from '../../../src/operator/model/world.ts';
-import { BUCKET } from '../../cli/backup/seaweed.ts';
+import { BUCKET, type Seaweed } from '../../cli/backup/seaweed.ts';
 import { countEtcdKeys } from '../../harness/outside-clients.ts';
 import {
   applyExample,
@@ -15,16 +15,26 @@ import {
   SKIP_WITHOUT_S3,
   startS3,
   untilStatus,
+  untilVerified,
 } from '../backups.ts';
-import { createDatabase, deleteDatabase, NAME, NAMESPACE, untilTrue } from '../database.ts';
+import {
+  changeCluster,
+  createDatabase,
+  deleteDatabase,
+  mkv,
+  NAME,
+  NAMESPACE,
+  untilTrue,
+} from '../database.ts';
 import { HostedControlPlane } from '../hosted-control-plane.ts';
 import { applyKeyspace, untilKeyspaceReady } from '../keyspaces.ts';
-import { kubectl, podsOf, readText } from '../kubernetes.ts';
+import { apply, kubectl, podsOf, readText } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
 import { forward } from '../port-forward.ts';
 import { readEtcdCredentials, readSecret } from '../tls-checks.ts';
 
 const KEYSPACES = ['tenant', 'neighbor'];
+const TEAM = 'team-a';
 const WAIT_MS = 240_000;
 
 test('one resource brings a deleted namespace back, and the neighbor sees no error', {
@@ -42,6 +52,9 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
       HostedControlPlane.start('neighbor'),
     ]);
     await untilFollowing();
+    await untilReason(NAMESPACE, 'keyspaces/tenant', { BackedUp: 'ContinuousBackup' });
+    await untilReason(NAMESPACE, 'keyspaces/neighbor', { BackedUp: 'NoBackup' });
+    await untilVerified(NAMESPACE, 'tenant');
     await neighbor.startLoad({ paceMs: 200 });
     await neighbor.untilScaled();
     const secret = await readSecret('tenant-etcd');
@@ -78,6 +91,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
     assert.equal(await tenant.restartsOf('kube-apiserver'), 0);
     const { failures, lastFailure } = await neighbor.finishLoad(context);
     assert.equal(failures, 0, lastFailure);
+    await backUpTenants(s3);
     await kubectl('delete', 'mkvkeyspace', ...KEYSPACES, '-n', NAMESPACE, '--timeout=60s');
     await deleteDatabase();
   });
@@ -88,13 +102,64 @@ async function createKeyspaces(): Promise<void> {
   for (const name of KEYSPACES) await untilKeyspaceReady(name);
 }
 
-async function untilFollowing(): Promise<void> {
-  await untilStatus(
+/** Three backups of a keyspace in another namespace: to S3, without its Secret, and to a volume. */
+async function backUpTenants(s3: Seaweed): Promise<void> {
+  await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: TEAM } });
+  await changeCluster({ allowedNamespaces: [{ name: TEAM }] });
+  await applyKeyspace('tenant', TEAM);
+  await untilKeyspaceReady('tenant', TEAM);
+  const team = ['--keyspace', '6ns-team-a-tenant'];
+  await mkv('set', 'key', 'saved', ...team);
+  await apply({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: 'backups', namespace: NAMESPACE },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  });
+  const encryptionKey = { secretName: 'backup-key' };
+  const volume = { persistentVolumeClaim: { claimName: 'backups' } };
+  await applyExample('tenant', NAMESPACE, { destination: locationOf(s3, 'broken') }, 'broken');
+  await applyExample('tenant', NAMESPACE, { destination: locationOf(s3, TEAM), encryptionKey });
+  await applyExample('tenant', NAMESPACE, { destination: volume, encryptionKey }, 'volume');
+  await untilReason(NAMESPACE, 'backups/broken', { Ready: 'BackupFailed' });
+  for (const name of [TEAM, 'volume']) await untilVerified(NAMESPACE, name);
+  await untilReason(TEAM, 'keyspaces/tenant', { BackedUp: 'ContinuousBackup' });
+  const pools = await kubectl(
+    'get',
+    'deployments',
+    '-n',
     NAMESPACE,
-    'backups/tenant',
-    (status) => conditionOf({ status }, 'Ready')?.reason === 'Following',
+    '-o=name',
+    '-l',
+    'app.kubernetes.io/component=backup-pool',
   );
-  const [pod] = await podsOf(NAMESPACE, 'app.kubernetes.io/name=matrixkv-backup');
+  assert.equal(pools.trim().split('\n').length, 2);
+
+  const { restorable } = await untilStatus(NAMESPACE, 'backups/volume', (one) => one.restorable);
+  await mkv('set', 'key', 'lost', ...team);
+  const spec = { keyspace: `${TEAM}/tenant`, source: volume, at: restorable?.until };
+  assert.equal(await restore('team', spec), 'Restored');
+  assert.match(await mkv('get', 'key', ...team), /^saved/);
+  await kubectl('delete', 'mkvbackup', 'broken', TEAM, 'volume', '-n', NAMESPACE);
+  await untilReason(TEAM, 'keyspaces/tenant', { BackedUp: 'NoBackup' });
+  await kubectl('delete', 'namespace', TEAM, '--timeout=120s');
+}
+
+function untilReason(
+  namespace: string,
+  resource: string,
+  reasons: Readonly<Record<string, string>>,
+): Promise<unknown> {
+  return untilStatus(namespace, resource, (status) =>
+    Object.entries(reasons).every(
+      ([type, reason]) => conditionOf({ status }, type)?.reason === reason,
+    ),
+  );
+}
+
+async function untilFollowing(): Promise<void> {
+  await untilReason(NAMESPACE, 'backups/tenant', { Ready: 'Following' });
+  const [pod] = await podsOf(NAMESPACE, 'app.kubernetes.io/component=backup');
   const path = `/api/v1/namespaces/${NAMESPACE}/pods/${pod?.metadata.name}:9090/proxy/metrics`;
   await untilTrue('the pod reports its lag', {
     withinMs: WAIT_MS,
