@@ -85,7 +85,9 @@ export class EtcdSnapshotWriter {
   }
 
   *#rest(ttls: ReadonlyMap<bigint, number>): Generator<Uint8Array> {
-    const [file, revision] = [this.#file, this.#revision];
+    // etcd lets a watch start at the compacted revision, whose deletes the file would lack. So the
+    // file ends one revision later, in which nothing has happened.
+    const [file, revision] = [this.#file, this.#revision + 1];
     // `etcdutl snapshot status` and `--bump-revision` take the revision from the last record. No
     // client can read or watch the empty key that this one deletes.
     yield* file.add({ key: this.#nextKey({ revision, isTombstone: true }), value: EMPTY });
@@ -107,7 +109,7 @@ export class EtcdSnapshotWriter {
     yield* file.finish();
   }
 
-  /** Any order of sub-revisions will do, because only a watch of a compacted revision sees it. */
+  /** Any order of sub-revisions will do, because no watch can start at these revisions. */
   #nextKey(key: RevisionKey): Uint8Array {
     const { revision } = key;
     const last = this.#last;

@@ -51,7 +51,7 @@ for (const [count, valueBytesMax] of [
     const reader = new EtcdSnapshotReader(fileOf(write(keys)));
     assert.deepEqual(plain([...reader.keys()].reverse()), plain(keys));
     assert.deepEqual(new Set(reader.leases), new Set(LEASES));
-    assert.equal(reader.revision, 1e13);
+    assert.equal(reader.revision, 1e13 + 1);
   });
 
 test('leases are in the order of their bytes, which bbolt needs to find them', () => {

@@ -64,7 +64,7 @@ for (const [version, install] of Object.entries(RELEASES))
     const { revision } = await statusOf(release, file);
     const etcd = await startEtcd(t, release, [file]);
     assert.equal(await revisionOf(etcd), revision);
-    assert.deepEqual(await contentOf(etcd), await contentOf(source, revision));
+    assert.deepEqual(await contentOf(etcd), await contentOf(source, revision - 1));
     await assert.rejects(post(etcd, 'kv/range', { ...ALL, revision: revision - 1 }), /compacted/);
 
     // etcd changes the large leaves of the file, and keeps some history.
@@ -83,16 +83,46 @@ for (const [version, install] of Object.entries(RELEASES))
     }
   });
 
-test('`--bump-revision` counts from the revision of the keyspace', async (t) => {
+/** The first response of a watch of all keys that has events, or that ends it. */
+async function watchFrom({ url, keyspace }: Server, revision: number) {
+  const body = JSON.stringify({ create_request: { ...ALL, start_revision: revision } });
+  const headers = keyspace === undefined ? {} : { 'matrixkv-keyspace': keyspace };
+  const response = await fetch(`${url}/v3/watch`, { method: 'POST', body, headers });
+  let text = '';
+  for await (const part of response.body ?? []) {
+    text += Buffer.from(part);
+    const line = /^.*"(events|canceled)".*\n/m.exec(text)?.[0];
+    if (line !== undefined) return JSON.parse(line).result;
+  }
+  assert.fail(`The watch has ended: ${text}`);
+}
+
+test('a watcher that has missed the last delete of a snapshot learns of a compaction', async (t) => {
+  await post(source, 'kv/deleterange', { key: base64('a/6') });
+  const [file, revision] = [await save(source, 'watched.db'), await revisionOf(source)];
+  const etcd = await startEtcd(t, await RELEASES['3.7'](), [file]);
+  assert.equal((await copy('watched', file)).code, 0);
+  for (const server of [etcd, { ...source, keyspace: 'watched' }]) {
+    await post(server, 'kv/txn', { success: [putOf('later', 'v')] });
+    assert.ok(Number((await watchFrom(server, revision)).compact_revision) > revision);
+  }
+  const { events } = await watchFrom(etcd, revision + 1);
+  assert.deepEqual(
+    events.map(({ kv }: { kv: { key: string } }) => kv.key),
+    [base64('later')],
+  );
+});
+
+test('`--bump-revision` counts from the revision after the keyspace\'s', async (t) => {
   const release = await RELEASES['3.7']();
   // Only here, because etcd 3.4 loses a lease with a negative id when it starts (etcd#12535).
   await write(source, { prefix: 'c', lease: '-8' });
   const [file, revision] = [await save(source, 'bumped.db'), await revisionOf(source)];
   const etcd = await startEtcd(t, release, [file, '--bump-revision=1000', '--mark-compacted']);
-  assert.equal(await revisionOf(etcd), revision + 1000);
+  assert.equal(await revisionOf(etcd), revision + 1001);
   assert.deepEqual(await contentOf(etcd), await contentOf(source));
   await etcd.stop();
-  assert.match((await copy('bumped', etcd.db)).output, new RegExp(`revision ${revision + 1000} `));
+  assert.match((await copy('bumped', etcd.db)).output, new RegExp(`revision ${revision + 1001} `));
   assert.deepEqual(await contentOf({ ...source, keyspace: 'bumped' }), await contentOf(source));
 });
 

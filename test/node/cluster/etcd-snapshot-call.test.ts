@@ -59,7 +59,7 @@ test('a snapshot has one revision, despite later writes and compactions', async 
   const file = await snapshot.finish();
   const keys = [...file.keys()].sort((a, b) => compareBytes(a.key, b.key));
   assert.deepEqual(keys.map(KeyValue.encode), kvs.map(KeyValue.encode));
-  assert.equal(file.revision, header?.revision);
+  assert.equal(file.revision - 1, header?.revision);
   let sentBytes = 0;
   const totals = snapshot.responses.slice(0, -1).map(({ blob, remainingBytes }) => {
     sentBytes += blob.length;
@@ -92,7 +92,7 @@ test('clients that do not read hold two snapshots of a keyspace, and only for a 
   third.send({});
   await assert.rejects(cluster.settle(third.ended), /too many requests/);
   await create('other');
-  assert.equal((await (await stalledSnapshot('other')).finish()).revision, 1);
+  assert.equal((await (await stalledSnapshot('other')).finish()).revision, 2);
   await compactAll();
   assert.ok((await status()).sizeBytes > 3e6);
   await cluster.run(60_000);
