@@ -27,7 +27,7 @@ const CLOCK_SLACK_MS = 2_000;
 /** How long a continuous backup may take to cover a moment. It saves an idle keyspace rarely. */
 const SAVE_MS = { at: 90_000, atRevision: 10_000 };
 
-/** Why `spec.at` is a mistake, if it was in the future when it was set. It may have passed since. */
+/** Why `spec.at` is a mistake, if it was in the future when it was set. */
 export function describeFutureMoment(world: World): string | undefined {
   const at = momentOf(world.resource);
   const requestedAt = whenSet('at', world);
