@@ -3,6 +3,7 @@
 import type { ReadBudget } from '../../../lib/kernel/budget.ts';
 import type { Place } from '../../../lib/kernel/place.ts';
 import type { SessionStamp } from '../../../lib/kernel/write-session.ts';
+import type { ShardMeta } from '../shard/model/shard-meta.ts';
 
 export interface CallContext {
   /** An absolute time on the node's clock, in milliseconds. */
@@ -17,6 +18,7 @@ export interface CallContext {
    * session.
    */
   readonly session?: SessionStamp;
+  readonly guard?: RetryGuard | undefined;
   /** The memory budget for the result of a read. Without it, the result is not counted. */
   readonly budget?: ReadBudget | undefined;
   /** The size of the request's keys and values, if it is large. */
@@ -32,6 +34,14 @@ export interface CallContext {
   readonly allowsStale?: boolean;
   /** Called if the request was forwarded. A client that goes to that node next time saves a hop. */
   readonly onForwarded?: (place: Place) => void;
+}
+
+/** Limits where a write is retried, for shards that do not inherit each other's sessions. */
+export interface RetryGuard {
+  /** An attempt at this shard is overdue, or has an unknown outcome. */
+  mayHaveApplied(shard: ShardMeta): void;
+  /** Called before each attempt. It may throw the error that ends the call. */
+  check(shard: ShardMeta): void;
 }
 
 export function withinBudget<Result>(

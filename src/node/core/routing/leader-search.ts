@@ -125,6 +125,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
   }
 
   attempt({ meta, storeId, read }: Target, attempt: Attempt): Promise<Result> {
+    this.request.guard?.check(meta);
     const { operation, request } = this.#call;
     const isLocal = this.#context.localStore()?.storeId === storeId;
     if (!isLocal && this.#context.suspects.has(storeId)) this.request.budget?.unreserve();
@@ -150,6 +151,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
   learn(error: MatrixError, { meta, storeId, read }: Target): boolean {
     const { finder, suspects, limits } = this.#context;
     const { code, hint } = error;
+    if (error.outcome === 'unknown') this.request.guard?.mayHaveApplied(meta);
     if (read !== undefined && code !== 'OVERLOADED') {
       // A slow local read is still queued here. Sending it to the leader too would only add load.
       if (code !== 'TIMEOUT') this.#failedReads = [...this.#failedReads, read];

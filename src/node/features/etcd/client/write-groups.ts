@@ -20,6 +20,7 @@ import {
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import { type Issuer, SESSION_FAILURES, toCommand, toResult } from '../state/commands.ts';
 import type { Operation, Transaction } from '../state/transaction.ts';
+import { ShardPin } from './shard-pin.ts';
 
 type Context = CallContext & { readonly keyspace: string };
 
@@ -37,6 +38,7 @@ export interface SmallWrite {
 }
 
 interface Member extends SmallWrite {
+  context: Context;
   /** True if the group or a later attempt has an unknown outcome. */
   mayHaveApplied: boolean;
   resolve(response: KeyspaceResponse): void;
@@ -110,13 +112,15 @@ export class WriteGroups {
       authTag,
       user,
     }));
+    const guard = new ShardPin(keyspace);
     const attempt = this.#options.attempts(
       { case: 'group', value: { writes } },
-      { keyspace, deadline, isSingleAttempt: true },
+      { keyspace, deadline, isSingleAttempt: true, guard },
     );
     const fail = (error: unknown, mayHaveApplied: boolean): void => {
       for (const member of group) {
         member.mayHaveApplied = mayHaveApplied;
+        if (mayHaveApplied) member.context = { ...member.context, guard };
         if (error instanceof MatrixError) this.#sendAlone(member);
         else member.reject(error);
       }
