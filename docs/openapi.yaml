@@ -1606,7 +1606,7 @@ paths:
       operationId: deleteKeyspace
       x-permission: admin
       summary: Deletes a keyspace with all its keys
-      description: Not idempotent. The name is free once the keyspace is no longer listed.
+      description: Not idempotent. The name is free afterwards, or before cluster version 18 once the keyspace is no longer listed.
       responses:
         '204': { description: The keyspace is closed. The deletion of its data may continue. }
         '401': { $ref: '#/components/responses/Unauthenticated' }

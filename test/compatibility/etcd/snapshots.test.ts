@@ -113,7 +113,7 @@ test('a watcher that has missed the last delete of a snapshot learns of a compac
   );
 });
 
-test('`--bump-revision` counts from the revision after the keyspace\'s', async (t) => {
+test("`--bump-revision` counts from the revision after the keyspace's", async (t) => {
   const release = await RELEASES['3.7']();
   // Only here, because etcd 3.4 loses a lease with a negative id when it starts (etcd#12535).
   await write(source, { prefix: 'c', lease: '-8' });

@@ -13,6 +13,7 @@ import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 const PROPHETS = ['n1', 'n2', 'n3'];
 const STORES = ['n5', 'n6', 'n7', 'n8', 'n9'];
 const NOT_FOUND = { failure: 'keyspaceNotFound' };
+const LOADED = { value: utf8('v'), createRevision: 2, modRevision: 2, version: 1, lease: 0n };
 const RECLAIMED_MS = 25_000;
 
 async function start(version: { supportedVersion?: number } = {}) {
@@ -187,6 +188,59 @@ test('a deleted keyspace leaves no shard, and its name keeps its revisions', asy
   await kill(PROPHETS)();
   const { revision, compactedRevision } = await create('b');
   assert.ok(compactedRevision > Math.max(...revisions) && revision < 10);
+});
+
+for (const how of ['deleted', 'discarded'] as const)
+  test(`a ${how} keyspace stays gone if its nodes die right afterwards, and its name is free`, async () => {
+    const { create, put, pairs, nodesOf, kill, survey, remove, admin, status } = await start();
+    const from = { source: 'copy', revision: 50 };
+    // The shard of the first keyspace is still wide.
+    await admin((all, limit) => all.create({ name: 'k', from }, limit));
+    const keys = Array.from({ length: 2000 }, (_, at) => ({ ...LOADED, key: utf8(`${at}`) }));
+    const target = { name: 'k', source: from.source };
+    await admin((all, limit) => all.load({ ...target, leases: [], keys }, limit));
+    if (how === 'deleted') await admin((all, limit) => all.open(target, limit));
+    const [{ revision }, nodes] = [await status('k'), await nodesOf('k')];
+    await (how === 'deleted' ? remove('k') : admin((all, limit) => all.discard(target, limit)));
+    const restart = kill(nodes.slice(1));
+    assert.deepEqual(await survey(), [[], []]);
+    await assert.rejects(status('k'), { code: 'NOT_FOUND' });
+    assert.ok((await create('k')).revision > revision);
+    await put('a', 'new');
+    await restart();
+    for (const node of nodes) assert.deepEqual(await pairs({ node }), ['a=new']);
+  });
+
+test('a delete is not acknowledged before Prophet has recorded it', async () => {
+  const { cluster, create, put, kill, remove, survey } = await start();
+  await create('k');
+  await cluster.run(5000);
+  await put('a', '1');
+  const restart = kill(PROPHETS);
+  await assert.rejects(remove('k'), { code: 'OUTCOME_UNKNOWN' });
+  await restart();
+  await assert.rejects(remove('k'), { code: 'NOT_FOUND' });
+  assert.deepEqual(await survey(), [[], []]);
+});
+
+test('a write whose response is lost does not reach the next keyspace of its name', async () => {
+  const { cluster, create, put, pairs, begin, admin, nodesOf, kill } = await start();
+  await create('k');
+  await cluster.run(5000);
+  await put('a', '1');
+  const leader = (await nodesOf('k')).slice(-1);
+  cluster.isCut = ({ to }) => to === 'n4';
+  const request = { key: utf8('late'), value: utf8('v') };
+  const writes = [1, 2, 3].map(() => begin(KV.methods.put, request, { timeoutMs: 30_000 }));
+  const ended = Promise.allSettled(writes);
+  await cluster.run(100);
+  assert.deepEqual(await pairs({ node: 'n5' }), ['a=1', 'late=v']);
+  await admin((all, limit) => all.delete('k', limit), 'n5');
+  await admin((all, limit) => all.create({ name: 'k' }, limit), 'n5');
+  kill(leader);
+  cluster.isCut = ({ from }) => leader.includes(from);
+  await cluster.settle(ended);
+  assert.deepEqual(await pairs(), []);
 });
 
 test('an upgrade narrows the shards of keyspaces, and reclaims those of deleted ones', async () => {

@@ -95,7 +95,7 @@ test('a replacement is superseded, discarded, or deleted with its keyspace', asy
   await second.begin();
   await second.load(['b', 'leased']);
   await admin((service, limit) => service.delete('given-up', limit));
-  await assert.rejects(second.open(), REJECTED);
+  await assert.rejects(second.open(), { code: 'NOT_FOUND' });
   assert.equal((await create('given-up')).replacement, undefined);
   assert.deepEqual(await pairs(target), []);
 });

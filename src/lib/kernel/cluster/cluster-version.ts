@@ -76,6 +76,9 @@ export const EPOCH_VERSION = 18;
 /** A keyspace remembers its restores, and takes client authorities from a backup. */
 export const INHERITANCE_VERSION = 18;
 
+/** A delete retires the keyspace's shard without a purge, and waits until Prophet drops it. */
+export const PROMPT_DROP_VERSION = 18;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 18;
 

@@ -114,14 +114,16 @@ export class CatalogLeader {
     { replicas }: protocol.ReportKeyspacesRequest,
     deadline: number,
   ): Promise<protocol.ReportKeyspacesResponse> {
-    const { clock, machine } = this.#options;
+    const { clock, machine, heartbeats } = this.#options;
     const isDropped = (id: ShardId): boolean => machine.state.catalog.isDropped(id);
     this.#startedAt ??= clock.now();
     const live = replicas.filter(({ shardId }) => !isDropped(shardId));
-    for (const { shardId, hasLeader, revision, isRetired } of live) {
+    for (const { shardId, generation, hasLeader, revision, isRetired } of live) {
       if (hasLeader) this.#ledAt.set(shardId, clock.now());
       this.#revisions.set(shardId, Math.max(this.#revisions.get(shardId) ?? 0, revision));
-      if (isRetired) this.#dropping.set(shardId, revision);
+      // The record of the drop needs the last generation, which a new shard must exceed.
+      const isCurrent = (heartbeats.meta(shardId)?.epoch.generation ?? 0) >= generation;
+      if (isRetired && isCurrent) this.#dropping.set(shardId, revision);
     }
     const dropping = live.filter(({ shardId }) => this.#dropping.has(shardId));
     await Promise.all(dropping.map(({ shardId }) => this.#drop(shardId, deadline)));

@@ -21,6 +21,7 @@ import {
   CATALOG_VERSION,
   INHERITANCE_VERSION,
   KEYSPACE_VERSION,
+  PROMPT_DROP_VERSION,
   READ_ONLY_VERSION,
   REPLACEMENT_VERSION,
   REQUEST_LIMITS_VERSION,
@@ -77,6 +78,7 @@ const FEATURES = {
   amend: { subject: 'A live move', version: AMENDMENT_VERSION },
   replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
   inherit: { subject: 'Restoring client authorities', version: INHERITANCE_VERSION },
+  drop: { subject: 'Dropping a shard with its keyspace', version: PROMPT_DROP_VERSION },
   giveUp: { subject: 'Giving up a keyspace', version: CATALOG_VERSION },
 };
 const DELETION_POLL_MS = 50;
@@ -162,17 +164,15 @@ export class KeyspaceAdmin implements KeyspaceService {
     return await this.#statusAfter('changed', request.name, limit);
   }
 
-  /** Waits for the purge for up to half the timeout, so that the name is usually free again. */
   async delete(name: string, limit: WaitLimit): Promise<void> {
-    const { clock } = this.#options;
-    await this.#command(name, { case: 'delete', value: true }, limit);
-    const untilMs = (clock.now() + limit.deadline) / 2;
-    while (clock.now() < untilMs) {
-      // The deletion is committed, so a failed poll must not fail the call.
-      const status = await this.#find(contextOf(name, limit)).catch(() => undefined);
-      if (status?.phase !== 'deleting') return;
-      await sleep(clock, DELETION_POLL_MS, limit.signal);
+    try {
+      await this.#command(name, { case: 'delete', value: true }, limit);
+    } catch (error) {
+      // An earlier delete may have been interrupted before the drop.
+      if (hasCode(error, 'NOT_FOUND') && error.outcome !== 'unknown') await this.#drop(name, limit);
+      throw error;
     }
+    await (this.#gate.has('drop') ? this.#drop(name, limit) : this.#awaitPurge(name, limit));
   }
 
   giveUp(name: string, limit: WaitLimit): Promise<void> {
@@ -256,8 +256,11 @@ export class KeyspaceAdmin implements KeyspaceService {
   async discard({ name, source }: RequestOf<'discard'>, limit: WaitLimit): Promise<void> {
     const action = { case: 'discard', value: checkSource(source) } as const;
     await this.#gate.run('discard', contextOf(name, limit), () =>
-      this.#command(name, action, limit),
+      this.#run(name, limit, (context) =>
+        this.#options.router.command(action, context).catch(ignoreNotFound),
+      ),
     );
+    await this.#drop(name, limit);
   }
 
   /** Raises the revisions of keyspaces created before a restore, whose names may have been used. */
@@ -267,6 +270,27 @@ export class KeyspaceAdmin implements KeyspaceService {
       const value = await this.#floor(contextOf(name, limit));
       if (value === 0) return;
       await this.#command(name, { case: 'skipTo', value }, limit);
+    }
+  }
+
+  async #drop(name: string, limit: WaitLimit): Promise<void> {
+    if (!this.#gate.has('drop')) return;
+    await this.#options.shards.drop(contextOf(name, limit)).catch((error: unknown) => {
+      if (!(error instanceof MatrixError)) throw error;
+      const text = `The deletion of keyspace ${name} is not confirmed, so try again: ${error.text}`;
+      throw new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
+    });
+  }
+
+  /** Waits for up to half the timeout, so that the name is usually free again. */
+  async #awaitPurge(name: string, limit: WaitLimit): Promise<void> {
+    const { clock } = this.#options;
+    const untilMs = (clock.now() + limit.deadline) / 2;
+    while (clock.now() < untilMs) {
+      // The deletion is committed, so a failed poll must not fail the call.
+      const status = await this.#find(contextOf(name, limit)).catch(() => undefined);
+      if (status?.phase !== 'deleting') return;
+      await sleep(clock, DELETION_POLL_MS, limit.signal);
     }
   }
 

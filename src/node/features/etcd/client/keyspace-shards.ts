@@ -1,4 +1,4 @@
-// Lists, creates and gives up the shards of keyspaces, on the node that an administrator has
+// Lists, creates, drops and gives up the shards of keyspaces, on the node that an administrator has
 // called. Prophet does that from cluster version 16 on (ADR 0072), and before it the neighboring
 // shards do (ADR 0060).
 
@@ -15,6 +15,7 @@ import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import type { CatalogEntry } from '../../../prophet/protocol.ts';
 import type { CatalogLink } from '../catalog/catalog-link.ts';
 import { etcdError, ignoreNotFound } from '../etcd-error.ts';
+import { isGone } from '../state/lifecycle.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import { clockFloor } from './revision-floor.ts';
 
@@ -55,6 +56,25 @@ export class KeyspaceShards {
       // Split first if this is the first keyspace, or if an old, wide shard covers the name.
       await this.#split(context);
       await sleep(clock, POLL_MS, signal);
+    }
+  }
+
+  /**
+   * Returns when Prophet has dropped the shard of a deleted keyspace, or the name is in use again.
+   * Until then only the shard knows of the deletion, and it may lose its quorum.
+   */
+  async drop(context: KeyspaceContext): Promise<void> {
+    const { clock, router } = this.#options;
+    let deletedId: number | undefined;
+    for (;;) {
+      // A retired shard responds to nothing, so only Prophet can report its keyspace as missing.
+      const { value } = (await router.describe(context).catch(ignoreNotFound)) ?? {};
+      if (value?.name !== context.keyspace || !value.state || !isGone(value.state)) return;
+      deletedId ??= value.shardId;
+      if (value.shardId !== deletedId) return;
+      const retired = router.command({ case: 'retire', value: value.state.revision }, context);
+      await retired.catch(ignoreNotFound).catch(ignoreCallFailure);
+      await sleep(clock, POLL_MS, context.signal);
     }
   }
 

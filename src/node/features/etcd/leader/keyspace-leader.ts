@@ -5,6 +5,7 @@ import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import { isNarrow } from '../../../../lib/kernel/native-range.ts';
 import type { Random } from '../../../../lib/kernel/random.ts';
 import {
   type KeyspaceAuthSummary,
@@ -151,6 +152,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const { case: type, value } = call.call;
     switch (type) {
       case 'command':
+        if (value.action.case === 'retire') return this.#retire(value, call);
         return value.action.case === 'create'
           ? this.#create(value, value.action.value, call)
           : this.#writes.run(value, call);
@@ -179,6 +181,17 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const last = await this.#options.catalog.lastRevisionOf(this.#shards.leaderAt(call), call);
     const value = { ...state, revision: Math.max(state.revision, last) };
     return await this.#writes.run({ ...command, action: { case: 'create', value } }, call);
+  }
+
+  /** A report makes the shard narrow, and a later one has it dropped. The caller retries. */
+  async #retire(command: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
+    try {
+      // A wide shard may cover a neighbor that Prophet does not know yet.
+      if (isNarrow(this.#shards.leaderAt(call).meta)) return await this.#writes.run(command, call);
+      throw new MatrixError('OVERLOADED', `Shard ${call.shardId} is not narrow yet`);
+    } finally {
+      await this.#options.catalog.report();
+    }
   }
 
   /** Handles a keyspace without a shard. Confirms leadership first, or it could miss a split. */

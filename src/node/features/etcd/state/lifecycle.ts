@@ -3,7 +3,7 @@
 //   UNSPECIFIED (vacant) ─create─► OPEN ─delete─► DELETING ─purge─► UNSPECIFIED
 //     ├─create─► LOADING ─open─► OPEN
 //     │            └─discard─► DELETING
-//     └─retire─► permanently vacant (ADR 0072)
+//     └─retire─► never holds a keyspace again (ADR 0072). A DELETING shard can retire too.
 //
 // An open keyspace can have a spare content, which clients do not see (ADR 0073):
 //
@@ -34,6 +34,11 @@ import { withAuthorities } from './auth/change-auth.ts';
 import { Content } from './content.ts';
 import { withEpoch } from './epochs.ts';
 import type { Records } from './records.ts';
+
+/** Whether the shard holds no keyspace, or only the rest of a deleted one. */
+export function isGone({ phase }: KeyspaceState): boolean {
+  return phase === KeyspacePhase.UNSPECIFIED || phase === KeyspacePhase.DELETING;
+}
 
 export class Lifecycle {
   readonly records: Records;
@@ -170,10 +175,8 @@ export class Lifecycle {
   }
 
   discard(source: string): void {
-    const { phase } = this.state;
-    const isGone = phase === KeyspacePhase.UNSPECIFIED || phase === KeyspacePhase.DELETING;
     if (this.#replacementFrom(source) !== undefined) this.discardReplacement();
-    else if (!isGone && !this.#wasDiscarded(source)) {
+    else if (!isGone(this.state) && !this.#wasDiscarded(source)) {
       this.requireLoading(source);
       this.beginDeletion();
     }
@@ -187,13 +190,25 @@ export class Lifecycle {
     this.discardReplacement();
   }
 
+  /** Does nothing if a keyspace was created since `revision`, because that raises the revision. */
+  retire(revision: number): void {
+    const { state } = this;
+    state.isRetired ||= isGone(state) && state.revision === revision;
+  }
+
   *purge(leases: readonly KeyspaceLease[], isSliced: boolean): Steps<void> {
     const { state, content } = this;
     if (state.phase !== KeyspacePhase.DELETING) return;
     yield* content.purge(leases, state, isSliced);
     if (!content.isEmpty || this.spare !== undefined) return;
-    const { revision, generation, lastGeneration } = state;
-    this.state = { ...KeyspaceState.decode(EMPTY), revision, generation, lastGeneration };
+    const { revision, generation, lastGeneration, isRetired } = state;
+    this.state = {
+      ...KeyspaceState.decode(EMPTY),
+      revision,
+      generation,
+      lastGeneration,
+      isRetired,
+    };
   }
 
   #setRestores(ids: string[]): void {

@@ -8,6 +8,7 @@ import type { KeyspaceLimit } from '../../../../lib/api/keyspace/keyspace-fullne
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { type Clock, every, type Timer } from '../../../../lib/kernel/clock.ts';
+import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import type { Metrics, Observer } from '../../../../lib/kernel/observer.ts';
 import type { KeyspaceReport } from '../../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
@@ -15,6 +16,7 @@ import type { Replica } from '../../../core/shard/replica.ts';
 import { ShardAccess, type ShardAccessOptions } from '../../../core/store/shard-access.ts';
 import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
+import { isGone } from '../state/lifecycle.ts';
 import { Account } from './account.ts';
 
 export interface UsageMeterOptions extends ShardAccessOptions {
@@ -22,6 +24,13 @@ export interface UsageMeterOptions extends ShardAccessOptions {
   readonly observer: Observer;
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly reachedLimits: (leader: Replica<KeyspaceMachine>) => KeyspaceLimit[];
+}
+
+interface Counted {
+  readonly replica: Replica<KeyspaceMachine>;
+  readonly keyspace: string;
+  /** The part of the replica's `applyMs` that is counted. */
+  applyMs: number;
 }
 
 /** A report covers the previous period and the current one. */
@@ -36,8 +45,7 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
   readonly #reachedLimits: UsageMeterOptions['reachedLimits'];
   readonly #shards: ShardAccess<KeyspaceMachine>;
   readonly #accounts = new Map<string, Account>();
-  /** The keyspace of each replica, and the part of its `applyMs` that is counted. */
-  readonly #counted = new WeakMap<Replica, { readonly keyspace: string; applyMs: number }>();
+  readonly #counted = new Map<ShardId, Counted>();
   #previousPeriodAt: number;
   #currentPeriodAt: number;
 
@@ -89,6 +97,13 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
     this.#visit(replica);
   }
 
+  /** A deleted keyspace's shard is usually dropped before the next visit. */
+  onDropped(shardId: ShardId): void {
+    const counted = this.#counted.get(shardId);
+    this.#counted.delete(shardId);
+    if (counted && isGone(counted.replica.machine.state)) this.#close(counted.keyspace);
+  }
+
   #endPeriod(): void {
     this.#visitReplicas();
     this.#previousPeriodAt = this.#currentPeriodAt;
@@ -117,14 +132,14 @@ export class UsageMeter implements ShardService<KeyspaceMachine> {
   /** Updates the account from the replica, and returns the keyspace's name. */
   #visit(replica: Replica<KeyspaceMachine>): string {
     const { machine, applyMs } = replica;
-    let counted = this.#counted.get(replica);
-    if (counted === undefined) {
+    let counted = this.#counted.get(replica.shardId);
+    if (counted?.replica !== replica) {
       const keyspace = must(keyspaceOf(replica.meta), 'The shard of a keyspace must name it');
-      counted = { keyspace, applyMs: 0 };
-      this.#counted.set(replica, counted);
+      counted = { replica, keyspace, applyMs: 0 };
+      this.#counted.set(replica.shardId, counted);
     }
     const { keyspace } = counted;
-    if (machine.isVacant) this.#close(keyspace);
+    if (isGone(machine.state)) this.#close(keyspace);
     else {
       const account = this.#open(keyspace);
       account.silentPeriods = 0;

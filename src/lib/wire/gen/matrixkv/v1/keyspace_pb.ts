@@ -1366,7 +1366,10 @@ export interface KeyspaceCommand {
     | { case: 'purgeSpare'; value: KeyspaceLeases }
     /** Needs cluster version 16. */
     | { case: 'amend'; value: KeyspaceAmendment }
-    /** Retires the shard, if it is vacant at this revision. It needs cluster version 16. */
+    /**
+     * Retires the shard, if it is vacant at this revision. It needs cluster version 16, and version
+     * 18 for a shard that is still deleting.
+     */
     | { case: 'retire'; value: number }
     /** This field and the next need cluster version 17. */
     | { case: 'auth'; value: KeyspaceAuthChange }
