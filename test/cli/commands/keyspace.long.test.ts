@@ -153,6 +153,7 @@ test('the status and the keyspace commands name a full keyspace, and still succe
 });
 
 test('the commands for native keys and shards show no reserved bound', async () => {
+  await node.ok(['keyspace', 'create', 'shop']);
   assert.match(
     await node.ok(['shards', '--local']),
     /\(first key\) +\(no end\) .*\n.*keyspace: shop .*\n.*\(reserved for keyspaces\) .*\n$/,
@@ -162,6 +163,7 @@ test('the commands for native keys and shards show no reserved bound', async () 
     assert.doesNotMatch(out + notes, /f{16}|\/{16}/);
   }
   assert.match(await node.ok(['export']), /"native"/);
+  await node.ok(['keyspace', 'delete', 'shop', '--yes']);
 });
 
 test('the list and the metrics show the usage of a keyspace until it is deleted', async () => {

@@ -153,7 +153,7 @@ export interface KeyspaceService {
     request: KeyspaceChanges & { readonly name: string },
     limit: WaitLimit,
   ): Promise<KeyspaceStatus>;
-  /** From cluster version 18 on, the name is free when it returns, whatever happens to the nodes. */
+  /** From cluster version 18 on, the name is free when it returns, even if nodes fail then. */
   delete(name: string, limit: WaitLimit): Promise<void>;
   /**
    * Deletes a keyspace that has lost its quorum. Fails with PRECONDITION_FAILED until it has had no
