@@ -263,13 +263,15 @@ test('a recovery opens no keyspace that was closed, and skips revisions above th
   const key = { key: utf8('a'), value: EMPTY, lease: 0n, version: 1, createRevision: 7 };
   const content = { name: 'loading', source, leases: [], keys: [{ ...key, modRevision: 7 }] };
   await admin((keyspaces, limit) => keyspaces.load(content, limit));
-  await admin((keyspaces, limit) => keyspaces.delete('e', limit));
+  // The call times out after the deletion is committed, and before it retires the shard.
+  const beginDeletion = (name: string) => {
+    const deadline = cluster.member('n4').clock.now() + 1;
+    const deleted = admin((keyspaces) => keyspaces.delete(name, { deadline }));
+    return assert.rejects(deleted, { outcome: 'unknown' });
+  };
+  await beginDeletion('e');
   await cluster.run(2500);
-  // It returns before the leader has purged the keys.
-  await admin((keyspaces) => {
-    const { clock } = cluster.member('n4');
-    return keyspaces.delete('m', { deadline: clock.now() + 10 });
-  });
+  await beginDeletion('m');
   const disks = { n2: cluster.member('n2').state.clone() };
   const plan = await recover(disks, { acceptsEmpty: false });
   assert.deepEqual(plan.keyspaces, { lost: [], loading: ['loading'], absent: ['e', 'm'] });
