@@ -1730,6 +1730,31 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/keyspaces/{name}/cluster:
+    parameters:
+      - $ref: '#/components/parameters/keyspaceName'
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    get:
+      tags: [keyspaces]
+      operationId: identifyKeyspaceCluster
+      x-permission: authenticated
+      summary: Identifies the cluster to the backup of a keyspace
+      description: The keyspace need not exist. Needs `monitor`, or the permission for this keyspace.
+      responses:
+        '200':
+          description: The cluster.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [clusterId]
+                properties:
+                  clusterId: { type: string }
+                  instanceId: { type: string, description: Differs between clusters with the same id. }
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/keyspaces/{name}/head:
     parameters:
       - $ref: '#/components/parameters/keyspaceName'

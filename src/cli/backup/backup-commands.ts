@@ -96,7 +96,9 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
   addLocation(backup.command('prune'))
     .description('delete old backups, and the data that only they use')
     .addOption(keepOption('number of backups to keep for each schedule').makeOptionMandatory())
-    .addOption(scheduleOption('prune only this schedule'))
+    .addOption(
+      scheduleOption('prune this schedule instead of the unnamed ones (env: MKV_SCHEDULE)'),
+    )
     .addOption(
       new Option(
         '--grace <time>',

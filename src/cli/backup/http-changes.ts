@@ -2,6 +2,7 @@
 
 import {
   type ChangeService,
+  CLUSTER_IDENTITY,
   decodeChangePage,
   KEYSPACE_HEAD,
 } from '../../lib/api/keyspace/change-service.ts';
@@ -24,6 +25,10 @@ export function httpChangeService(target: Target, clock: Pick<Clock, 'now'>): Ch
       explainMissingRoute('UNSUPPORTED', OLDER_RELEASE),
     );
   return {
+    identify: async (name, limit) => {
+      const body = await get(name, 'cluster', limit);
+      return decodeJson(body, (json) => checked(json, CLUSTER_IDENTITY));
+    },
     head: async (name, limit) => {
       const body = await get(name, 'head', limit);
       return decodeJson(body, (json) => checked(json, KEYSPACE_HEAD));

@@ -3,12 +3,13 @@
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { eraseKeyspace } from '../../lib/backup/erase-keyspace.ts';
 import { type PruneResult, pruneBackups } from '../../lib/backup/prune-backups.ts';
-import type { DeleteNamed, Retention } from '../../lib/backup/retention/select-backups.ts';
+import type { KeepNewest } from '../../lib/backup/retention/keep-newest.ts';
+import type { DeleteNamed } from '../../lib/backup/retention/select-backups.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError, usageError } from '../exit-codes.ts';
 import type { Terminal } from '../output/terminal.ts';
-import type { StorageOptions } from './storage-options.ts';
+import { type StorageOptions, scheduleOf } from './storage-options.ts';
 import { withStorage } from './storage-session.ts';
 import { unreadableToJson, warnOfUnreadable } from './summaries.ts';
 
@@ -19,12 +20,16 @@ interface PruneOptions extends StorageOptions {
 }
 
 export async function runPrune(
-  options: PruneOptions & Retention,
+  options: PruneOptions & (KeepNewest | DeleteNamed),
   context: CommandContext,
 ): Promise<void> {
   const { grace: graceMs, dryRun: isDryRun = false } = options;
+  const retention =
+    'names' in options
+      ? { names: options.names }
+      : { keep: options.keep, schedule: scheduleOf(options, context) };
   const result = await withStorage({ options, context, label: 'Pruning' }, (session) =>
-    pruneBackups({ ...options, ...session, graceMs, isDryRun }),
+    pruneBackups({ ...session, ...retention, graceMs, isDryRun }),
   );
   print(result, options, context);
 }

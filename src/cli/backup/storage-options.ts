@@ -47,7 +47,7 @@ export function scheduleOption(description: string): Option {
 
 /** The operator sets the variable, which the `mkv` of an older image ignores. */
 export function scheduleOf(
-  { schedule }: { readonly schedule?: string },
+  { schedule }: { readonly schedule?: string | undefined },
   { environment }: CommandContext,
 ): string | undefined {
   const variable = environment['MKV_SCHEDULE'] || undefined;

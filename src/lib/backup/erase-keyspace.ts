@@ -5,8 +5,8 @@ import { BackupError } from './backup-error.ts';
 import type { BackupContext } from './context.ts';
 import { chosenKeyspaces } from './format/manifest-scope.ts';
 import { listManifests, readManifests } from './location/manifests.ts';
+import { listTimelines } from './location/timelines.ts';
 import { type PruneOptions, type PruneResult, pruneBackups } from './prune-backups.ts';
-import { listTimelines } from './retention/prune-changes.ts';
 
 export interface EraseResult extends PruneResult {
   /** The backups that stay, because they hold other data besides the keyspace. */
@@ -28,10 +28,11 @@ export async function eraseKeyspace(
     (chosenKeyspaces(manifest.summary)?.length === 1 ? names : shared).push(name);
   }
   // An interrupted run may have left only changes.
-  const hasChanges = (await listTimelines(options)).some(({ name }) => name === keyspace);
+  const hasChanges = (await listTimelines(options, keyspace)).length > 0;
   if (names.length + shared.length === 0 && !hasChanges) {
     const text = `${store.location} has no backup with keyspace ${keyspace}: see \`mkv backup list\``;
     throw new MatrixError('NOT_FOUND', text);
   }
-  return { ...(await pruneBackups({ ...options, names })), shared };
+  // Without a grace period, a second run also deletes the chunks that the first has left.
+  return { ...(await pruneBackups({ ...options, names, graceMs: 0 })), shared };
 }

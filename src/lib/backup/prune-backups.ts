@@ -7,9 +7,10 @@ import { CHANGES, CHUNKS, chunkIdOf, MANIFESTS, manifestObject } from './format/
 import { sizeOf } from './location/chunks.ts';
 import { LOCK_EXPIRY_MS, type LockSurvey } from './location/lock.ts';
 import { listBackupNames, type UnreadableBackup } from './location/manifests.ts';
+import { listTimelines } from './location/timelines.ts';
 import { Deleter } from './retention/deleter.ts';
 import { findGarbage } from './retention/find-garbage.ts';
-import { listTimelines, pruneChanges } from './retention/prune-changes.ts';
+import { pruneChanges } from './retention/prune-changes.ts';
 import {
   type DeleteNamed,
   describeReaderLock,

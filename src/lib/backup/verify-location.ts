@@ -4,14 +4,15 @@
 import { MatrixError } from '../kernel/errors.ts';
 import { asResult, BackupError } from './backup-error.ts';
 import { type BackupContext, notify, startProgress } from './context.ts';
+import { findLostBackup, type LossQuery } from './continuous/lost-backups.ts';
 import { basesOf } from './format/base.ts';
 import type { BackupSummary } from './format/manifest.ts';
 import { manifestObject, timelinePrefix } from './format/object-names.ts';
 import { listBackups } from './list-backups.ts';
 import { sizeOf } from './location/chunks.ts';
 import { readManifest, type UnreadableBackup } from './location/manifests.ts';
+import { listTimelines } from './location/timelines.ts';
 import { instanceOf } from './retention/cluster-instances.ts';
-import { listTimelines } from './retention/prune-changes.ts';
 import { forEachConcurrently } from './tasks/task-group.ts';
 import { type VerifiedBackup, verifyBackup } from './verify-backup.ts';
 
@@ -37,9 +38,12 @@ export async function verifyLocation(
   if (backups.length + unreadable.length === 0) {
     throw new MatrixError('NOT_FOUND', `${options.store.location} has no backups`);
   }
-  const chosen = options.isAll === true ? backups : await restorableOf(options, backups);
+  const timelines = await listTimelines(options);
+  const chosen =
+    options.isAll === true ? backups : await restorableOf(options, { backups, timelines });
   const intact: VerifiedBackup[] = [];
   const failed: FailedBackup[] = [...unreadable];
+  failed.push(...(await findLosses(options, { backups, timelines })));
   const advance = startProgress(options, sizeOf(chosen));
   const shared = { backups, advance, intactChunks: new Set<string>() };
   const tasksMax = chosen.every(({ onlyKeyspaces }) => onlyKeyspaces) ? BACKUPS_MAX : 1;
@@ -62,15 +66,32 @@ export async function verifyLocation(
   return { intact: intact.sort(byName), failed: failed.sort(byName) };
 }
 
+type Content = Omit<LossQuery, 'after'>;
+
+/** A lost backup has no name, so the folder of its changes stands for it. */
+async function findLosses(
+  context: BackupContext,
+  { backups, timelines }: Content,
+): Promise<FailedBackup[]> {
+  const bases = Map.groupBy(basesOf(backups), ({ name }) => name);
+  const losses: FailedBackup[] = [];
+  for (const [keyspace, own] of Map.groupBy(timelines, ({ name }) => name)) {
+    const after = Math.max(0, ...(bases.get(keyspace) ?? []).map(({ at }) => at));
+    const error = await findLostBackup(context, { timelines: own, backups, after });
+    if (error !== undefined) losses.push({ name: error.object, error, keyspaces: [keyspace] });
+  }
+  return losses;
+}
+
 /** Those that changes continue, and each schedule's newest copy of every part of a cluster. */
 async function restorableOf(
   context: BackupContext,
-  backups: readonly BackupSummary[],
+  { backups, timelines }: Content,
 ): Promise<BackupSummary[]> {
-  const timelines = new Set((await listTimelines(context)).map(timelinePrefix));
+  const prefixes = new Set(timelines.map(timelinePrefix));
   const isContinued = (backup: BackupSummary): boolean =>
     backup.continuous !== undefined ||
-    basesOf([backup]).some((base) => timelines.has(timelinePrefix(base)));
+    basesOf([backup]).some((base) => prefixes.has(timelinePrefix(base)));
   const seen = new Set<string>();
   const chosen: BackupSummary[] = [];
   for (const backup of backups.toReversed()) {

@@ -292,6 +292,7 @@ const CALLS: readonly Call[] = [
   aboutA('POST', `${KEYSPACE}/configure`, '{"retentionMs":0}'),
   aboutA('GET', `${KEYSPACE}/keys`),
   aboutA('GET', `${KEYSPACE}/leases`),
+  aboutA('GET', `${KEYSPACE}/cluster`),
   aboutA('GET', `${KEYSPACE}/head`),
   aboutA('GET', `${KEYSPACE}/users`),
   aboutA('GET', `${KEYSPACE}/authorities`),

@@ -263,6 +263,7 @@ test('a compaction, a restore and a new keyspace each start a new period', async
 
 test('all keyspaces are followed, each whatever happens to the others', async (t) => {
   const changes: FollowOptions['changes'] = {
+    identify: (name, limit) => context.changes.identify(name, limit),
     head: (name, limit) => context.changes.head(name, limit),
     read: (query, limit) =>
       query.name === 'k'

@@ -36,7 +36,7 @@ async function start(wallTime: number, config: Parameters<typeof startKeyspaces>
     restore: (store: MemoryStore) =>
       cluster.settle(restoreBackup({ ...context, store, restore: node.restore })),
     restoreOne: (store: MemoryStore, keyspace: string) =>
-      cluster.settle(restoreKeyspace({ ...context, store, keyspace })),
+      cluster.settle(restoreKeyspace({ ...context, changes: node.etcd.changes, store, keyspace })),
     remove: (name: string) => rig.admin((keyspaces, limit) => keyspaces.delete(name, limit)),
     /** Returns the revision that a client of the keyspace has seen last. */
     use: async (keyspace: string) => {

@@ -196,6 +196,7 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'POST /v1/keyspaces/{name}/give-up': ['admin'],
   'POST /v1/keyspaces/{name}/discard': ['admin', '?source=s'],
   'POST /v1/keyspaces/{name}/open': ['admin', '?source=s'],
+  'GET /v1/keyspaces/{name}/cluster': ['monitor'],
   'GET /v1/keyspaces/{name}/head': ['monitor'],
   'GET /v1/keyspaces/{name}/changes': ['admin', '?revision=1&last=1'],
   'GET /v1/auth/whoami': ['credentials'],

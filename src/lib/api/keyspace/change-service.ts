@@ -6,10 +6,16 @@ import { type JsonOf, listOf, optional } from '../../kernel/json-shape.ts';
 import { decodeKeyspaceContent, encodeKeyspaceContent } from './keyspace-codec.ts';
 import type { KeyspaceContent, ReadLimit } from './keyspace-service.ts';
 
-export const KEYSPACE_HEAD = {
+export const CLUSTER_IDENTITY = {
   clusterId: stringIn,
   /** Differs between clusters with the same id. */
   instanceId: optional(stringIn),
+};
+
+export type ClusterIdentity = JsonOf<typeof CLUSTER_IDENTITY>;
+
+export const KEYSPACE_HEAD = {
+  ...CLUSTER_IDENTITY,
   /** 16 hex digits that change when the keyspace is created again, or its cluster recovered. */
   historyId: stringIn,
   revision: numberIn,
@@ -58,8 +64,10 @@ export interface ChangePage extends KeyspaceContent {
   readonly next: ChangePosition;
 }
 
-/** Both calls fail with NOT_FOUND or PRECONDITION_FAILED unless the keyspace is open. */
+/** `head` and `read` fail with NOT_FOUND or PRECONDITION_FAILED unless the keyspace is open. */
 export interface ChangeService {
+  /** Tells a deleted keyspace from one of another cluster. The keyspace need not exist. */
+  identify(name: string, limit: ReadLimit): Promise<ClusterIdentity>;
   /** Linearizable. */
   head(name: string, limit: ReadLimit): Promise<KeyspaceHead>;
   /**

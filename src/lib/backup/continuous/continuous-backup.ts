@@ -1,10 +1,10 @@
 // Follows all or some keyspaces of a cluster until it is stopped (ADR 0074). Each has a follower of
 // its own, and they share only bounded memory.
 
-import type { KeyspaceHead } from '../../api/keyspace/change-service.ts';
 import { sleep, type Timer } from '../../kernel/clock.ts';
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import { notify } from '../context.ts';
+import { defaultScheduleOf } from '../format/manifest-owner.ts';
 import { requireZstd } from '../format/zstd.ts';
 import { CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
 import { Slots } from '../tasks/slots.ts';
@@ -16,7 +16,7 @@ import { type FullBackupOptions, FullBackups } from './full-backups.ts';
 import { type FollowerContext, KeyspaceFollower } from './keyspace-follower.ts';
 import { RepeatedTask } from './repeated-task.ts';
 import { SteadyClock } from './steady-clock.ts';
-import { type Census, WindowPruner } from './window-pruner.ts';
+import { type KeyspaceState, WindowPruner } from './window-pruner.ts';
 
 const DISCOVERY_MS = 5000;
 const ACCESS_TIMEOUT_MS = 5000;
@@ -40,8 +40,6 @@ export class ContinuousBackup {
   readonly #followers = new Map<string, { follower: KeyspaceFollower; stop: AbortController }>();
   /** The keyspaces in any phase, as of the last survey. */
   #existing: ReadonlySet<string> | undefined;
-  /** The newest of any keyspace. */
-  #head: KeyspaceHead | undefined;
 
   constructor(options: FollowOptions) {
     this.#options = options;
@@ -74,8 +72,15 @@ export class ContinuousBackup {
   }
 
   async #supervise({ start, signal }: TaskGroup, overdue: AbortSignal): Promise<void> {
-    const { clock, keep, limits = new FollowerLimits() } = this.#options;
-    const options = { ...this.#options, signal, limits, followedTime: new FollowedTime(clock) };
+    const { clock, keep, fullEveryMs, limits = new FollowerLimits() } = this.#options;
+    const schedule = this.#options.schedule ?? defaultScheduleOf(keep, fullEveryMs);
+    const options = {
+      ...this.#options,
+      signal,
+      limits,
+      schedule,
+      followedTime: new FollowedTime(clock),
+    };
     const fullBackups = new FullBackups(options);
     const pruner = keep && new WindowPruner({ ...options, keep, fullBackups });
     const context: FollowerContext = {
@@ -83,17 +88,15 @@ export class ContinuousBackup {
       signal: overdue,
       fullBackups,
       steadyClock: new SteadyClock(options),
-      onHead: (head) => {
-        this.#head = head;
-      },
       slots: new Slots(UPLOADS_MAX),
     };
     await fullBackups.refresh();
     // A keyspace that has backups here was deleted and not mistyped, and those must still expire.
     await checkAccess(options).catch((error: unknown) => {
-      const hasBackups = options.only?.some((name) => fullBackups.bases.has(name));
+      const hasBackups = options.only?.some((name) => fullBackups.keyspaces.includes(name));
       if (!hasBackups || MatrixError.from(error).code !== 'NOT_FOUND') throw error;
     });
+    fullBackups.noteStrays();
     const task = (action: string, delayMsMax = 0): RepeatedTask =>
       new RepeatedTask(options, { action, delayMsMax });
     const [discovery, listing] = [task('list the keyspaces'), task('list the backups')];
@@ -112,7 +115,8 @@ export class ContinuousBackup {
       });
       await sleep(clock, DISCOVERY_MS, signal);
       listing.start(() => fullBackups.refresh());
-      if (pruner && !discovery.failure) pruning.start(() => pruner.run(this.#census()));
+      if (pruner && !discovery.failure)
+        pruning.start(() => pruner.run((name) => this.#stateOf(name)));
     }
     // Stop the followers first, so that they do not wait for a running listing or prune.
     for (const one of this.#followers.values()) one.stop.abort();
@@ -130,16 +134,11 @@ export class ContinuousBackup {
     return new Set([...open, ...unavailable].map(({ name }) => name));
   }
 
-  #census(): Census {
-    return {
-      head: this.#head,
-      stateOf: (name) => {
-        if (this.#existing !== undefined) return this.#existing.has(name) ? 'exists' : 'deleted';
-        const follower = this.#followers.get(name)?.follower;
-        if (follower === undefined) return 'not-followed';
-        return follower.isKeyspaceMissing ? 'deleted' : 'exists';
-      },
-    };
+  #stateOf(name: string): KeyspaceState {
+    if (this.#existing !== undefined) return this.#existing.has(name) ? 'exists' : 'deleted';
+    const follower = this.#followers.get(name)?.follower;
+    if (follower === undefined) return 'not-followed';
+    return follower.isKeyspaceMissing ? 'deleted' : 'exists';
   }
 
   #dropOthers(names: ReadonlySet<string>): void {

@@ -7,18 +7,22 @@ import { invalid } from '../../kernel/errors.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import { defaultBackupName, type Wanted } from '../default-backup.ts';
-import { type Base, basesOf, followedBasesOf } from '../format/base.ts';
+import { type Base, basesOf, followedBasesOf, isFollowed } from '../format/base.ts';
 import type { BackupSummary } from '../format/manifest.ts';
-import { CHANGES, timelinePrefix } from '../format/object-names.ts';
+import { timelinePrefix } from '../format/object-names.ts';
 import type { BackupList } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
 import { listSegments } from '../location/segments.ts';
+import { listTimelines } from '../location/timelines.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { findLostBackup } from './lost-backups.ts';
 import { checkKey, type Moment, momentIn } from './moment.ts';
 import { chainFrom, periodsOf } from './periods.ts';
 
 export interface LatestQuery extends Pick<Wanted, 'preferredClusterId'> {
   readonly listing: BackupList;
+  /** Considers only the backups of this cluster. */
+  readonly cluster?: BackupSummary;
   readonly keyspace: string;
   /** The backup to start from. */
   readonly name?: string | undefined;
@@ -34,11 +38,12 @@ export interface Found {
 interface Latest extends Found {
   /** When the keyspace had that state. Undefined if the backup is unreadable. */
   readonly at: number | undefined;
-  /** Whether the location has any changes of the keyspace. */
+  /** Whether a continuous backup has saved the keyspace, or the changes after the named backup. */
   readonly isFollowed: boolean;
 }
 
 interface Candidate extends Found {
+  readonly isFollowed: boolean;
   readonly revision: number;
   readonly at: number;
   /** Why that state cannot be restored. */
@@ -46,8 +51,13 @@ interface Candidate extends Found {
 }
 
 export async function findLatest(context: BackupContext, query: LatestQuery): Promise<Latest> {
-  const { keyspace, listing } = query;
-  const name = query.name ?? (await defaultBackupName(context, query));
+  const { keyspace, listing, cluster } = query;
+  const own = cluster && {
+    backups: listing.backups.filter((one) => mayBeSameCluster(one, cluster)),
+    unreadable: [],
+  };
+  const name =
+    query.name ?? (await defaultBackupName(context, { ...query, listing: own ?? listing }));
   const chosen = listing.backups.find((backup) => backup.name === name);
   // Opening the backup reports why it is not listed.
   if (chosen === undefined) return { name, moment: undefined, at: undefined, isFollowed: true };
@@ -59,16 +69,28 @@ export async function findLatest(context: BackupContext, query: LatestQuery): Pr
   candidates.sort((a, b) => a.revision - b.revision || a.at - b.at);
   const latest = must(candidates.at(-1), 'A backup must have been chosen');
   if (latest.damage !== undefined) throw latest.damage;
+  if (query.name === undefined) await checkNothingLater(context, { ...query, after: latest.at });
   const later = candidates.find(({ at }) => at > latest.at);
-  const isFollowed =
-    (await context.store.folders(`${CHANGES}${keyspace}/`, context.signal)).length > 0;
-  if (later === undefined) return { ...latest, isFollowed };
+  if (later === undefined)
+    return { ...latest, isFollowed: candidates.some((one) => one.isFollowed) };
   const [a, b] = [latest, later].map(
-    (one) => `--backup ${one.name} (revision ${one.revision} at ${formatTime(one.at)})`,
+    (one) =>
+      `--backup ${one.name}${one.moment ? ' --at latest' : ''} (revision ${one.revision} at ${formatTime(one.at)})`,
   );
   throw invalid(
-    `The newest state of keyspace ${keyspace} is not the one with the highest revision, so the cluster may have been rolled back. Pass --at latest with ${a} or ${b}`,
+    `The newest state of keyspace ${keyspace} is not the one with the highest revision, so the cluster may have been rolled back. Pass ${a} or ${b}`,
   );
+}
+
+/** Throws BackupError if the keyspace has later changes, whose full backup is lost. */
+export async function checkNothingLater(
+  context: BackupContext,
+  { keyspace, listing, after }: LatestQuery & { readonly after: number },
+): Promise<void> {
+  const timelines = await listTimelines(context, keyspace);
+  const loss = await findLostBackup(context, { timelines, backups: listing.backups, after });
+  if (loss === undefined) return;
+  throw new BackupError(`${loss.text}. Choose an earlier state with --at or --backup`, loss);
 }
 
 /** The newest backup of each continuous backup, and the newest others that may reach further. */
@@ -95,7 +117,7 @@ async function endOf(
   if (base === undefined) {
     const { keyspaces } = await readManifest(context, name);
     const { revision = 0 } = keyspaces.find((one) => one.name === keyspace) ?? {};
-    return { name, moment: undefined, revision, at: backup.takenAt };
+    return { name, moment: undefined, isFollowed: false, revision, at: backup.takenAt };
   }
   const segments = await listSegments(context, base);
   const chain = chainFrom(base, segments);
@@ -106,9 +128,16 @@ async function endOf(
     const text = `The changes of keyspace ${keyspace} after revision ${revision} are missing until ${formatTime(chain.beyond.firstAt)}, so the later ones are unusable. Restore the earlier ones with --at-revision ${revision}`;
     const damage = new BackupError(text, { reason: 'missing', object: timelinePrefix(base) });
     const { to, lastAt } = segments.at(-1) ?? chain.beyond;
-    return { name, moment: undefined, revision: to.revision - 1, at: lastAt, damage };
+    return {
+      name,
+      moment: undefined,
+      isFollowed: true,
+      revision: to.revision - 1,
+      at: lastAt,
+      damage,
+    };
   }
   const isContinued = chain.segments.length > 0;
   const moment = isContinued ? await momentIn(context, period, { revision }) : undefined;
-  return { name, moment, revision, at };
+  return { name, moment, isFollowed: isContinued || isFollowed(base), revision, at };
 }

@@ -13,6 +13,7 @@ const FULL_BACKUPS_MAX = 3;
 export class FollowerLimits {
   readonly fullBackups = new Slots(FULL_BACKUPS_MAX);
   #followers = 0;
+  #routineBackups = 0;
 
   /** The size of the changes that a follower may buffer without uploading them. */
   get bufferBytes(): number {
@@ -22,6 +23,17 @@ export class FollowerLimits {
   /** The time between two marks, which is the precision of a restore to a time. */
   get markMs(): number {
     return Math.min(Math.max(MARK_MS.min, MARK_MS.perKeyspace * this.#followers), MARK_MS.max);
+  }
+
+  /** Does nothing if it would take the last slot, which a keyspace with a gap needs at once. */
+  async tryRoutineBackup(backUp: () => Promise<void>): Promise<void> {
+    if (this.#routineBackups === FULL_BACKUPS_MAX - 1) return;
+    this.#routineBackups += 1;
+    try {
+      await backUp();
+    } finally {
+      this.#routineBackups -= 1;
+    }
   }
 
   /** Counts a follower while it runs. */

@@ -1,6 +1,6 @@
 // Lists and takes the full backups from which the timelines of one schedule start.
 
-import { epochAt, type KeyspaceHead } from '../../api/keyspace/change-service.ts';
+import { type ClusterIdentity, epochAt } from '../../api/keyspace/change-service.ts';
 import { must } from '../../kernel/assert.ts';
 import { counted, formatSize } from '../../kernel/quantity.ts';
 import { notify, startProgress } from '../context.ts';
@@ -13,8 +13,10 @@ import {
 } from '../create/create-keyspace-backup.ts';
 import { type FollowedBase, followedBasesOf } from '../format/base.ts';
 import type { BackupSummary } from '../format/manifest.ts';
+import { isUnnamed } from '../format/manifest-owner.ts';
 import { listBackups } from '../list-backups.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { noteOtherSchedules } from '../retention/keep-newest.ts';
 import { Slots } from '../tasks/slots.ts';
 import type { FollowedTime } from './followed-time.ts';
 import type { FollowerLimits } from './follower-limits.ts';
@@ -30,6 +32,7 @@ export interface BackupStart {
   readonly head: Head;
   readonly mark: SeenMark;
   readonly timelineId: string;
+  readonly savedRevision?: number | undefined;
 }
 
 interface BackupRequest {
@@ -41,7 +44,7 @@ interface BackupRequest {
 
 export class FullBackups {
   /** Those of this schedule, by keyspace, oldest first. */
-  bases: ReadonlyMap<string, readonly FollowedBase[]> = new Map();
+  #bases: ReadonlyMap<string, readonly FollowedBase[]> = new Map();
   readonly #options: FullBackupOptions;
   /** Serializes the listings, so that an earlier one cannot overwrite a later one. */
   readonly #listings = new Slots(1);
@@ -52,14 +55,27 @@ export class FullBackups {
     this.#options = options;
   }
 
+  /** Those that have a backup. */
+  get keyspaces(): readonly string[] {
+    return [...this.#bases.keys()];
+  }
+
   get isBusy(): boolean {
     return this.#running > 0;
   }
 
-  /** Oldest first. With a head, only those of its cluster. */
-  basesOf(name: string, head: KeyspaceHead | undefined): readonly FollowedBase[] {
-    const bases = this.bases.get(name) ?? [];
-    return bases.filter(({ backup }) => head === undefined || mayBeSameCluster(backup, head));
+  /** Oldest first. Only those of the cluster, if that is known. */
+  basesOf(name: string, cluster: ClusterIdentity | undefined): readonly FollowedBase[] {
+    const bases = this.#bases.get(name) ?? [];
+    return bases.filter(({ backup }) => !cluster || mayBeSameCluster(backup, cluster));
+  }
+
+  /** Names what an older release or another retention may have left behind. */
+  noteStrays(): void {
+    const isStray = (backup: BackupSummary): boolean =>
+      backup.schedule !== this.#options.schedule &&
+      (backup.continuous ? isUnnamed(backup) : !backup.schedule && !!backup.onlyKeyspaces);
+    noteOtherSchedules(this.#options, this.#listed.filter(isStray));
   }
 
   /** Learns of the backups that other processes have made or deleted. */
@@ -71,7 +87,7 @@ export class FullBackups {
       this.#listed = backups;
       const own = followedBasesOf(backups.filter((backup) => backup.schedule === schedule));
       followedTime.pass(own.at(-1)?.followedMs ?? 0);
-      this.bases = Map.groupBy(own, ({ name }) => name);
+      this.#bases = Map.groupBy(own, ({ name }) => name);
     });
   }
 
@@ -97,9 +113,9 @@ export class FullBackups {
     return withLockedLocation(options, (location) => {
       const copy = { ...options, ...location.upload, advance: startProgress(options, 0) };
       return withRestarts(copy, async (attempt) => {
-        const { head, mark, timelineId } = await request.start();
+        const { head, mark, ...timeline } = await request.start();
         const continuous = {
-          timelineId,
+          ...timeline,
           epoch: must(epochAt(head.epochs, head.revision), 'A revision must have an epoch'),
           configTag: mark.configTag,
           followedMs: options.followedTime.now(),

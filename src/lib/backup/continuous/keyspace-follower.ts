@@ -85,10 +85,15 @@ export class KeyspaceFollower {
     const { clock, limits, fullBackups } = this.#context;
     const { save, backUp } = this.#tasks;
     const backup = { isNeeded: () => this.#needsBackup(), start: () => this.#startBackup() };
+    const create = (): Promise<void> => fullBackups.create(this.#name, backup);
     while (!stop.aborted) {
       await this.#takeMark();
       save.start(() => this.#save());
-      if (backup.isNeeded()) backUp.start(() => fullBackups.create(this.#name, backup));
+      if (backup.isNeeded()) {
+        // A retry must not be skipped, because that would count as a success.
+        const isUrgent = this.#bases().length === 0;
+        backUp.start(isUrgent || backUp.failure ? create : () => limits.tryRoutineBackup(create));
+      }
       await sleep(clock, limits.markMs, stop);
     }
     this.#isEnding = true;
@@ -128,11 +133,20 @@ export class KeyspaceFollower {
   async #startBackup(): Promise<BackupStart> {
     await this.#takeMark();
     const { head, newest: mark } = this.#marks;
-    const timelineId =
-      this.#bases().length === 0
-        ? newTimelineId(this.#context.random)
-        : this.#currentWriter()?.timeline.timelineId;
-    if (head && mark && timelineId && !this.#tasks.mark.failure) return { head, mark, timelineId };
+    const writer = this.#currentWriter();
+    if (head && mark && !this.#tasks.mark.failure) {
+      if (this.#bases().length === 0)
+        return { head, mark, timelineId: newTimelineId(this.#context.random) };
+      if (writer !== undefined) {
+        const { timeline, saved } = writer;
+        return {
+          head,
+          mark,
+          timelineId: timeline.timelineId,
+          savedRevision: saved.position.revision - 1,
+        };
+      }
+    }
     throw new MatrixError('UNAVAILABLE', 'Its leader, its settings or the time has just changed');
   }
 

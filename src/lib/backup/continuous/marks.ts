@@ -23,7 +23,6 @@ export interface MarksContext extends BackupContext {
   readonly changes: ChangeService;
   readonly keyspaces: KeyspaceService;
   readonly steadyClock: SteadyClock;
-  readonly onHead: (head: Head) => void;
 }
 
 export interface Head extends KeyspaceHead {
@@ -34,7 +33,7 @@ export interface Head extends KeyspaceHead {
 export interface SeenMark extends Mark {
   readonly configTag: string;
   readonly config: KeyspaceConfig;
-  /** The history or the clock has jumped since the previous mark. */
+  /** Since the previous mark, the history or the clock may have jumped, as at any start. */
   readonly isAfterJump: boolean;
 }
 
@@ -52,7 +51,7 @@ export class Marks {
   readonly #name: string;
   #config: Pick<SeenMark, 'config' | 'configTag'> | undefined;
   #steps: number;
-  #hasJumped = false;
+  #hasJumped = true;
 
   constructor(context: MarksContext, name: string) {
     this.#context = context;
@@ -70,7 +69,6 @@ export class Marks {
     const { steps } = steadyClock;
     if (head.configTag !== this.#config?.configTag) await this.#learnConfig(head);
     this.#advance(head, steps);
-    this.#context.onHead(head);
     if (at === undefined || head.configTag !== this.#config?.configTag) return;
     this.newest = {
       ...this.#config,

@@ -44,7 +44,7 @@ export async function momentIn(
   const mark = must(markAt(marks, point), 'A period must start at a backup');
   const revision = 'at' in point ? mark.revision : point.revision;
   const base = must(
-    bases.findLast((one) => one.revision <= revision),
+    bases.findLast((one) => one.revision <= revision && !('at' in point && one.at > point.at)),
     'A period must start at a backup',
   );
   const lineage = segment ? { ...lineageOfSegment(segment), revision } : lineageOfBase(base);

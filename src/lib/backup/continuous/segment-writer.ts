@@ -48,7 +48,7 @@ export class SegmentWriter {
   /** Starts with the last mark of the previous segment, unless the time between is not covered. */
   #marks: Mark[];
   #gaplessFrom: number;
-  /** The tag of the newest config in the timeline. It outlasts the backup that has it too. */
+  /** The tag of the last config that this writer has saved. */
   #savedTag: string | undefined;
 
   constructor(context: WriterContext, { timeline, saved, epochs }: WriterOptions) {
@@ -59,7 +59,6 @@ export class SegmentWriter {
     this.#epochs = epochs;
     this.#marks = [saved.mark];
     this.#gaplessFrom = saved.gaplessFrom;
-    this.#savedTag = saved.isEmpty ? undefined : saved.mark.configTag;
   }
 
   get lastMark(): Mark {
@@ -87,7 +86,7 @@ export class SegmentWriter {
       await writeConfig(this.#context, this.timeline, { config, at, tag });
     this.#savedTag = tag;
     const last = this.lastMark;
-    if (!isAfterJump && (isSameState(mark, last) || at - last.at <= MARK_DISTANCE_MS_MAX)) {
+    if (at - last.at <= MARK_DISTANCE_MS_MAX || (isSameState(mark, last) && !isAfterJump)) {
       appendMark(this.#marks, mark);
       return;
     }

@@ -52,5 +52,9 @@ export async function verifyChanges(
   if (beyond !== undefined && !reachesNext && !(await readSegment(context, beyond)).mayFollowGap) {
     throw missing(`from revision ${end.revision} until ${formatTime(beyond.firstAt)}`);
   }
+  const savedRevision = next && isFollowed(next) ? next.savedRevision : undefined;
+  if (savedRevision !== undefined && savedRevision >= end.revision) {
+    throw missing(`from revision ${end.revision} to ${savedRevision}`);
+  }
   return own.length === 0 ? undefined : { segments: own.length, lastRevision };
 }

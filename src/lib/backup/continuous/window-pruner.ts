@@ -1,39 +1,33 @@
 // Prunes the backups of a continuous backup as they leave its window.
 
-import type { KeyspaceHead } from '../../api/keyspace/change-service.ts';
+import type { ChangeService, ClusterIdentity } from '../../api/keyspace/change-service.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { formatDuration } from '../../kernel/quantity.ts';
 import { type BackupContext, notify } from '../context.ts';
 import type { FollowedBase } from '../format/base.ts';
-import {
-  afterSegments,
-  deletionObject,
-  deletionTimeOf,
-  timelinePrefix,
-} from '../format/object-names.ts';
+import { deletionObject } from '../format/object-names.ts';
+import { findDeletion } from '../location/timelines.ts';
 import { pruneBackups } from '../prune-backups.ts';
-import { instanceOf, mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { findExpired, type Series } from '../retention/window.ts';
+import { CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
 import type { FollowedTime } from './followed-time.ts';
 import type { FullBackups } from './full-backups.ts';
 
 /** A prune reads every manifest, and each keyspace has a backup expire at its own time. */
 const PRUNES_PER_FULL_BACKUP_MAX = 24;
+/** The followers resume first. */
+const FIRST_DELAY_MS_MAX = 60_000;
 
 export interface PrunerContext extends BackupContext {
+  readonly changes: ChangeService;
   readonly keep: number;
   readonly fullEveryMs: number;
   readonly fullBackups: FullBackups;
   readonly followedTime: FollowedTime;
 }
 
-/** What the followers know about their cluster. */
-export interface Census {
-  /** The newest head of any keyspace, which identifies the cluster. */
-  readonly head: KeyspaceHead | undefined;
-  stateOf(keyspace: string): 'exists' | 'deleted' | 'not-followed';
-}
+export type KeyspaceState = 'exists' | 'deleted' | 'not-followed';
 
 export class WindowPruner {
   readonly #context: PrunerContext;
@@ -45,7 +39,7 @@ export class WindowPruner {
 
   constructor(context: PrunerContext) {
     this.#context = context;
-    this.#dueAt = context.clock.now() + this.#intervalMs;
+    this.#dueAt = context.clock.now() + Math.min(this.#intervalMs, FIRST_DELAY_MS_MAX);
   }
 
   get #intervalMs(): number {
@@ -56,9 +50,9 @@ export class WindowPruner {
     return this.#context.keep * this.#context.fullEveryMs;
   }
 
-  async run(census: Census): Promise<void> {
+  async run(stateOf: (keyspace: string) => KeyspaceState): Promise<void> {
     const context = this.#context;
-    const series = await this.#seriesOf(census);
+    const series = await this.#seriesOf(stateOf);
     // A prune deletes nothing while a backup runs.
     if (context.clock.now() < this.#dueAt || context.fullBackups.isBusy) return;
     const expired = await findExpired(context, series);
@@ -74,36 +68,33 @@ export class WindowPruner {
   }
 
   /** Leaves out the backups of other clusters, because their keyspaces may be needed again. */
-  async #seriesOf({ head, stateOf }: Census): Promise<Series[]> {
-    const { fullBackups, followedTime } = this.#context;
+  async #seriesOf(stateOf: (keyspace: string) => KeyspaceState): Promise<Series[]> {
+    const { changes, fullBackups, followedTime } = this.#context;
+    const states = Array.from(fullBackups.keyspaces, (name) => ({ name, state: stateOf(name) }));
     const deletions = new Map<string, number>();
     const series: Series[] = [];
-    for (const [name, all] of fullBackups.bases) {
-      const state = stateOf(name);
+    let cluster: ClusterIdentity | undefined;
+    for (const { name, state } of states) {
       if (state === 'not-followed') continue;
-      for (const bases of Map.groupBy(all, ({ backup }) => instanceOf(backup)).values()) {
-        const last = bases.at(-1);
-        if (last === undefined || (head && !mayBeSameCluster(last.backup, head))) continue;
-        const deletedAt = state === 'deleted' ? await this.#deletionOf(last, head) : undefined;
-        if (deletedAt !== undefined) deletions.set(last.backup.name, deletedAt);
-        else if (head === undefined) continue;
-        series.push({ bases, deletedAt, windowStart: followedTime.now() - this.#windowMs });
-      }
+      // Asked after the states, so that a cluster that was created again deletes nothing.
+      cluster ??= await changes.identify(name, callOptions(this.#context, CALL_TIMEOUT_MS));
+      const bases = fullBackups.basesOf(name, cluster);
+      const last = bases.at(-1);
+      if (last === undefined) continue;
+      if (state === 'deleted') deletions.set(last.backup.name, await this.#deletionOf(last));
+      const deletedAt = deletions.get(last.backup.name);
+      series.push({ bases, deletedAt, windowStart: followedTime.now() - this.#windowMs });
     }
     this.#deletions = deletions;
     return series;
   }
 
-  /** Records a new deletion only if the head shows that the keyspace belonged to this cluster. */
-  async #deletionOf(last: FollowedBase, head: Census['head']): Promise<number | undefined> {
+  /** Records the deletion in the location, so that a restart does not postpone the expiry. */
+  async #deletionOf(last: FollowedBase): Promise<number> {
     const { store, signal, followedTime } = this.#context;
-    const known = this.#deletions.get(last.backup.name);
+    const known =
+      this.#deletions.get(last.backup.name) ?? (await findDeletion(this.#context, last));
     if (known !== undefined) return known;
-    for await (const { name } of store.list(timelinePrefix(last), signal, afterSegments(last))) {
-      const recorded = deletionTimeOf(name) ?? 0;
-      if (recorded > last.followedMs) return recorded;
-    }
-    if (head === undefined) return undefined;
     const now = followedTime.now();
     await store.put(deletionObject(last, now), EMPTY, signal);
     const text = `The backups of the deleted keyspace ${last.name} expire within ${formatDuration(this.#windowMs)}`;

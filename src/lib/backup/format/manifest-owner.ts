@@ -28,6 +28,24 @@ export interface Continuity {
    */
   readonly followedMs: number;
   readonly fullEveryMs: number;
+  /** The timeline's segments had reached this revision. Absent in its first backup. */
+  readonly savedRevision?: number | undefined;
+}
+
+/** Names a schedule after its retention, in which two schedules of a location usually differ. */
+export function defaultScheduleOf(
+  keep: number | undefined,
+  fullEveryMs?: number,
+): string | undefined {
+  if (keep === undefined) return undefined;
+  return fullEveryMs === undefined
+    ? `keep-${keep}`
+    : `keep-${Math.round((keep * fullEveryMs) / 1000)}s`;
+}
+
+/** Whether no user has named the backup's schedule. */
+export function isUnnamed({ schedule }: Owner): boolean {
+  return schedule === undefined || /^keep-\d+s?$/.test(schedule);
 }
 
 export function isScheduleName(text: string): boolean {
@@ -55,5 +73,6 @@ function readContinuity(header: JsonObject): Continuity {
     configTag: idIn(json, 'configTag'),
     followedMs: numberIn(json, 'followedMs'),
     fullEveryMs: numberIn(json, 'fullEveryMs'),
+    ...('savedRevision' in json && { savedRevision: numberIn(json, 'savedRevision') }),
   };
 }

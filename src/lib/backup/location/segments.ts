@@ -85,7 +85,7 @@ export async function* readSegments(
   }
 }
 
-async function* segmentsAfter(
+export async function* segmentsAfter(
   { store, signal }: Storage,
   timeline: Timeline,
   bound: string | undefined,

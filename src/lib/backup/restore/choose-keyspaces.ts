@@ -5,12 +5,12 @@ import { formatTime } from '../../kernel/clock.ts';
 import { hasCode, MatrixError } from '../../kernel/errors.ts';
 import { BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
-import { type Found, findLatest } from '../continuous/find-latest.ts';
+import { checkNothingLater, type Found, findLatest } from '../continuous/find-latest.ts';
 import { findMoment } from '../continuous/find-moment.ts';
 import type { Manifest } from '../format/manifest.ts';
 import { type BackupList, listBackups } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
-import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { findDeletion, listFollowedKeyspaces } from '../location/timelines.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { type ImportAt, importAt } from './load-changes.ts';
@@ -32,10 +32,10 @@ export async function chooseKeyspaces(
 ): Promise<ImportAt[]> {
   const { summary, keyspaces } = job.manifest;
   const begun = isResumed ? await findBegun(job) : new Map<string, Choice>();
-  const all = job.name === undefined ? (await listBackups(job)).backups : [];
-  const listing = { backups: all.filter((one) => mayBeSameCluster(one, summary)), unreadable: [] };
+  const listing = job.name === undefined ? await listBackups(job) : { backups: [], unreadable: [] };
   const elsewhere = new Set([
     ...listing.backups.flatMap(({ onlyKeyspaces = [] }) => onlyKeyspaces.map(({ name }) => name)),
+    ...(job.name === undefined ? await listFollowedKeyspaces(job) : []),
     ...((job.name === undefined && summary.missingKeyspaces) || []),
   ]);
   const items = new Set([...keyspaces.map(({ name }) => name), ...elsewhere, ...begun.keys()]);
@@ -81,7 +81,7 @@ async function findChoice(job: Job, keyspace: string, { name, revision }: Choice
   return { name, moment: await findMoment(job, { keyspace, name, moment: { revision } }) };
 }
 
-/** Undefined if the keyspace was deleted before the cluster's backup, or has no backup. */
+/** Undefined if the keyspace has no backup, or was deleted and is not in the cluster's. */
 async function findNewer(
   job: Job,
   keyspace: string,
@@ -90,11 +90,19 @@ async function findNewer(
   const { summary, keyspaces } = job.manifest;
   const existed =
     keyspaces.some(({ name }) => name === keyspace) || summary.missingKeyspaces?.includes(keyspace);
-  const latest = await findLatest(job, { keyspace, listing }).catch((error: unknown) => {
-    if (hasCode(error, 'NOT_FOUND') && !(error instanceof BackupError)) return undefined;
-    throw error;
-  });
-  if (latest?.at === undefined || (!existed && latest.at < summary.takenAt)) return undefined;
+  const latest = await findLatest(job, { keyspace, listing, cluster: summary }).catch(
+    (error: unknown) => {
+      if (hasCode(error, 'NOT_FOUND') && !(error instanceof BackupError)) return undefined;
+      throw error;
+    },
+  );
+  if (latest === undefined)
+    await checkNothingLater(job, { keyspace, listing, after: summary.takenAt });
+  if (latest?.at === undefined) return undefined;
+  if (!existed) {
+    const deletion = latest.moment && (await findDeletion(job, latest.moment.base));
+    if (latest.at < summary.takenAt || deletion !== undefined) return undefined;
+  }
   if (latest.name !== summary.name) {
     const changes = latest.moment === undefined ? '' : ' and its changes';
     const text = `Taking keyspace ${keyspace} as of ${formatTime(latest.at)}, from backup ${latest.name}${changes}`;

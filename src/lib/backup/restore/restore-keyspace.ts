@@ -132,17 +132,11 @@ async function find(
     return { name: found.base.backup.name, moment: found };
   }
   const listing = await listBackups(options);
-  const isNeverRestored = existing?.name === keyspace && existing.source === '';
-  if (
-    name === undefined &&
-    options.replace === true &&
-    isNeverRestored &&
-    existing.phase === 'open'
-  )
-    await checkNotRecreated(options, listing);
+  if (name === undefined) await checkNotRecreated(options, { listing, existing });
   const latest = await findLatest(options, { ...options, listing });
   if (moment === undefined || latest.isFollowed) return latest;
-  const text = `${store.location} has no changes of keyspace ${keyspace}, which only \`mkv backup follow\` saves. Omit --at to restore its newest backup`;
+  const subject = `keyspace ${keyspace}${name === undefined ? '' : ` after backup ${name}`}`;
+  const text = `${store.location} has no changes of ${subject}. They continue only the backups of \`mkv backup follow\`: omit ${name === undefined ? '--at' : '--at or --backup'}`;
   throw new MatrixError('NOT_FOUND', text);
 }
 

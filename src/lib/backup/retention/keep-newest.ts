@@ -3,6 +3,7 @@
 import { counted } from '../../kernel/quantity.ts';
 import { type BackupContext, notify } from '../context.ts';
 import type { BackupSummary, Manifest } from '../format/manifest.ts';
+import { defaultScheduleOf, isUnnamed } from '../format/manifest-owner.ts';
 import { chosenKeyspaces } from '../format/manifest-scope.ts';
 import { listBackups } from '../list-backups.ts';
 import { isIntact, listChunks } from '../location/chunks.ts';
@@ -10,30 +11,30 @@ import { InstanceGroups } from './cluster-instances.ts';
 import { LastCopies } from './last-copies.ts';
 import { findExpired, seriesIn } from './window.ts';
 
+const DELETE_ADVICE =
+  'see `mkv backup list`, and use `mkv backup delete` for any that you no longer need';
+
 export interface KeepNewest {
   /** For a continuous backup, its window in multiples of the time between its full backups. */
   readonly keep: number;
-  /** Prunes only this schedule. By default each one, separately. */
+  /** Prunes only this schedule. By default each one without a name, separately. */
   readonly schedule?: string | undefined;
   /** The names of new backups. Only older ones of the same cluster or keyspaces are deleted. */
   readonly created?: readonly string[];
-}
-
-/** The schedule of a `create --keep` that names none. Two schedules rarely keep equally many. */
-export function defaultScheduleOf(keep: number): string {
-  return `keep-${keep}`;
 }
 
 export async function keepNewest(
   options: BackupContext & KeepNewest,
 ): Promise<{ isObsolete(manifest: Manifest): boolean; finish(): void }> {
   const { keep, schedule, created } = options;
+  const unnamed = defaultScheduleOf(keep);
   // A backup that no schedule has taken counts for one without a name.
-  const unnamed = schedule === undefined || schedule === defaultScheduleOf(keep);
-  const ownerOf = (backup: BackupSummary): string | undefined =>
-    backup.schedule ?? (unnamed && !backup.continuous ? defaultScheduleOf(keep) : undefined);
-  const isOwn = (backup: BackupSummary): boolean =>
-    schedule === undefined || ownerOf(backup) === schedule;
+  const ownerOf = (backup: BackupSummary): string | undefined => backup.schedule ?? unnamed;
+  const isOwn = (backup: BackupSummary): boolean => {
+    if (schedule !== undefined) return ownerOf(backup) === schedule;
+    // The window of a follower with --keep is its own business, unless the user names it.
+    return backup.continuous ? backup.schedule === undefined : isUnnamed(backup);
+  };
   const followed = created ? [] : (await listBackups(options)).backups.filter(isOwn);
   const expired = new Set(await findExpired(options, seriesIn(followed, keep)));
   const stored = await listChunks(options);
@@ -42,17 +43,19 @@ export async function keepNewest(
   const lastCopies = new LastCopies();
   const renewed = new Set<string>();
   let own: { readonly group: string; readonly clusterId: string } | undefined;
-  let [namesakes, strays] = [0, 0];
+  let namesakes = 0;
+  const others: BackupSummary[] = [];
   return {
     isObsolete(manifest) {
       const { summary } = manifest;
       const { name, clusterId } = summary;
-      if (summary.continuous !== undefined) return expired.has(name);
       const instance = groups.add(manifest);
       if (!isOwn(summary)) {
-        strays += Number(summary.schedule === undefined || /^keep-\d+$/.test(summary.schedule));
+        if (created === undefined || (isUnnamed(summary) && !summary.continuous))
+          others.push(summary);
         return false;
       }
+      if (summary.continuous !== undefined) return expired.has(name);
       const group = JSON.stringify([instance, ownerOf(summary)]);
       const series = chosenKeyspaces(summary)?.map((one) => `${group} ${one}`) ?? [group];
       const isSurplus = series.every(
@@ -78,15 +81,23 @@ export async function keepNewest(
       return isSurplus && need === undefined;
     },
     finish() {
-      const advice =
-        'see `mkv backup list`, and use `mkv backup delete` for any that you no longer need';
-      if (strays > 0) {
-        const text = `Keeping ${counted(strays, 'backup')} taken with another --keep or by no named schedule: ${advice}`;
-        notify(options, text);
-      }
+      noteOtherSchedules(options, others);
       if (own === undefined || namesakes === 0) return;
-      const text = `Keeping ${counted(namesakes, 'backup')} that may be of an earlier cluster with the id ${own.clusterId}: ${advice}`;
+      const text = `Keeping ${counted(namesakes, 'backup')} that may be of an earlier cluster with the id ${own.clusterId}: ${DELETE_ADVICE}`;
       notify(options, text);
     },
   };
+}
+
+/** Nothing prunes the backups of a schedule that was renamed, so its user must hear of them. */
+export function noteOtherSchedules(
+  context: BackupContext,
+  backups: readonly BackupSummary[],
+): void {
+  if (backups.length === 0) return;
+  const names = [...new Set(backups.map(({ schedule }) => schedule ?? 'none'))].join(', ');
+  notify(
+    context,
+    `Keeping ${counted(backups.length, 'backup')} of other schedules (${names}): ${DELETE_ADVICE}`,
+  );
 }

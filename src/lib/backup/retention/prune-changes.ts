@@ -2,13 +2,11 @@
 // the timeline of an existing backup, and a new backup starts after all existing segments.
 
 import { comparePositions, positionAfter } from '../../api/keyspace/change-service.ts';
-import { isKeyspaceName } from '../../api/keyspace/keyspace-name.ts';
 import { DELETE_OBJECTS_MAX, type StoredObject } from '../api/object-store.ts';
 import { type Base, basesOf } from '../format/base.ts';
 import type { BackupSummary } from '../format/manifest.ts';
 import {
   afterSegments,
-  CHANGES,
   configNameOf,
   deletionTimeOf,
   isTemporaryObject,
@@ -29,16 +27,6 @@ export interface ChangesPrune {
   /** When the backups were listed, on the storage's clock. */
   readonly now: number;
   readonly isDryRun: boolean;
-}
-
-export async function listTimelines({ store, signal }: Storage): Promise<Timeline[]> {
-  const timelines: Timeline[] = [];
-  const items = (await store.folders(CHANGES, signal)).filter(isKeyspaceName);
-  await forEachConcurrently({ items, tasksMax: TASKS_MAX, signal }, async (name, signal) => {
-    const ids = await store.folders(`${CHANGES}${name}/`, signal);
-    timelines.push(...ids.map((timelineId) => ({ name, timelineId })));
-  });
-  return timelines;
 }
 
 export async function pruneChanges(

@@ -153,14 +153,18 @@ export class S3Store implements ObjectStore {
         return;
       } catch (error) {
         if (!(error instanceof Unordered)) throw error;
-        this.#isOrdered = false;
-        if (last !== undefined) throw error;
+        if (last !== undefined) {
+          this.#isOrdered = false;
+          throw error;
+        }
       }
     }
     const all: StoredObject[] = [];
     for await (const objects of this.#objects({ prefix, startAfter: '' }, signal)) {
       all.push(...objects.filter(({ name }) => name > startAfter));
     }
+    // Only now, because a storage that rejects every listing for a moment may still be ordered.
+    this.#isOrdered = false;
     yield* all.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 

@@ -9,6 +9,14 @@ export function changeRoutes(changes: ChangeService): Route[] {
   return [
     {
       ...GET,
+      path: '/v1/keyspaces/{name}/cluster',
+      permission: 'authenticated',
+      summary: 'Identifies the cluster to the backup of a keyspace, which need not exist',
+      handle: async (request) =>
+        jsonResponse(await changes.identify(nameOf(request), authorizeRead(request, 'monitor'))),
+    },
+    {
+      ...GET,
       path: '/v1/keyspaces/{name}/head',
       permission: 'authenticated',
       summary: 'The newest revision of a keyspace, with the time, its epochs and its config tag',

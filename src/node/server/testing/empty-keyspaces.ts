@@ -29,6 +29,7 @@ export const EMPTY_KEYSPACES: KeyspaceService = {
 };
 
 export const NO_CHANGES: ChangeService = {
+  identify: async () => ({ clusterId: 'test' }),
   head: async () => ({ clusterId: 'test', historyId: '0'.repeat(16), revision: 1, at: 0 }),
   read: async ({ lastRevision }) => ({ keys: [], leases: [], next: positionAfter(lastRevision) }),
 };

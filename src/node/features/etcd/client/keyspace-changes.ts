@@ -6,6 +6,7 @@ import {
   type ChangePage,
   type ChangeQuery,
   type ChangeService,
+  type ClusterIdentity,
   isEpochId,
   type KeyspaceHead,
   ZERO_EPOCH,
@@ -47,18 +48,22 @@ export class KeyspaceChanges implements ChangeService {
     this.#options = options;
   }
 
-  async head(name: string, limit: ReadLimit): Promise<KeyspaceHead> {
-    const { clock, clusterId, prophet } = this.#options;
-    const context = contextOf(checkKeyspaceName(name), limit);
+  async identify(_name: string, limit: ReadLimit): Promise<ClusterIdentity> {
+    const { clusterId, prophet } = this.#options;
     this.#instanceId ||= (await prophet.stores({}, limit.deadline)).instanceId;
+    return { clusterId, ...(this.#instanceId && { instanceId: this.#instanceId }) };
+  }
+
+  async head(name: string, limit: ReadLimit): Promise<KeyspaceHead> {
+    const context = contextOf(checkKeyspaceName(name), limit);
+    const identity = await this.identify(name, limit);
     const reply = await this.#router.status(context).catch(rethrowAsMatrixError);
     const { header, value } = reply;
     return {
-      clusterId,
-      ...(this.#instanceId && { instanceId: this.#instanceId }),
+      ...identity,
       historyId: header.clusterId.toString(16).padStart(16, '0'),
       revision: header.revision,
-      at: Math.ceil(clock.wallNow()),
+      at: Math.ceil(this.#options.clock.wallNow()),
       epochs: orZeroEpoch(value.epochs),
       configTag: configTagOf(reply),
     };

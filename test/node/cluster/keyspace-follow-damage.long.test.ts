@@ -1,0 +1,103 @@
+// A continuous backup in simulated time, whose location loses objects or rejects writes.
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { verifyLocation } from '../../../src/lib/backup/verify-location.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { DAY_MS, SAVED_MS, startFollowed, TIME } from './followed-cluster.ts';
+import { startBackups } from './keyspace-backup-cluster.ts';
+
+test('verify finds the damage of any keyspace, at any time of the window', async (t) => {
+  const world = await startFollowed(t);
+  const { follow, write, objects, store, cluster, context } = world;
+  await world.create('other');
+  const follower = await follow({ only: undefined, fullEveryMs: 10_000 });
+  await write('changed');
+  await cluster.run(25_000);
+  await follower.stop();
+  await world.backUpOnly(['other']);
+  const damaged = async () => {
+    const { failed } = await cluster.settle(verifyLocation(context));
+    return [...new Set(failed.flatMap(({ keyspaces }) => keyspaces))];
+  };
+  assert.deepEqual(await damaged(), []);
+  // Nothing shows that the last segment has existed.
+  for (const name of objects(/^changes\/k\//)
+    .sort()
+    .filter((_, at, all) => at !== all.length - 2)) {
+    const object = must(store.objects.get(name), 'It was listed');
+    store.objects.set(name, { ...object, bytes: object.bytes.subarray(1) });
+    assert.deepEqual(await damaged(), ['k'], name);
+    store.objects.delete(name);
+    assert.deepEqual(await damaged(), ['k'], name);
+    store.objects.set(name, object);
+  }
+});
+
+test('the coverage stops with the last write to the location, and names the problem', async (t) => {
+  const { follow, write, restored, store, cluster } = await startFollowed(t);
+  const follower = await follow();
+  await write('saved');
+  await cluster.run(SAVED_MS);
+  t.mock.method(store, 'put', () => Promise.reject(new MatrixError('UNAVAILABLE', 'Read-only')));
+  const { period } = follower.coverage();
+  await write('lost');
+  await cluster.run(20_000);
+  assert.deepEqual(follower.coverage().period, period);
+  assert.equal(follower.coverage().problem, 'Read-only');
+  assert.equal(await restored({ moment: { at: period?.from ?? 0 } }), '');
+  assert.equal(await restored({ moment: { at: period?.until ?? 0 } }), 'key=saved');
+});
+
+test('an older timeline does not pass for the newest if a manifest is lost', async (t) => {
+  const world = await startFollowed(t);
+  const { follow, write, restored, damage, store, cluster } = world;
+  const follower = await follow();
+  const good = await write('first');
+  await cluster.run(SAVED_MS);
+  await world.restoreOne({ replace: true, moment: good });
+  await cluster.run(SAVED_MS);
+  const manifest = `backups/${(await world.backups()).at(-1)?.name}.json`;
+  await world.backUp();
+  await write('newest');
+  await follower.stop();
+  const text = /full backup that \S+ continues is missing/;
+
+  store.objects.set(manifest, { bytes: Buffer.from('junk'), modifiedAt: 0 });
+  await assert.rejects(restored(), { text });
+  store.objects.delete(manifest);
+  await assert.rejects(restored(), { text });
+  assert.match((await damage()).join(), text);
+  const empty = await startBackups({ store, wallTime: TIME + DAY_MS }, { awaitsRestore: true });
+  await assert.rejects(empty.restore(), { text });
+});
+
+test('verify notices that all changes between two full backups are lost', async (t) => {
+  const { follow, write, damage, objects, store, cluster } = await startFollowed(t);
+  const follower = await follow({ fullEveryMs: 10_000 });
+  await write('lost');
+  await cluster.run(10_000);
+  await follower.stop();
+  for (const name of objects(/^changes/)) store.objects.delete(name);
+  assert.match((await damage()).join(), /are missing/);
+});
+
+test('a timeline is intact although its follower failed after the first segment', async (t) => {
+  const world = await startFollowed(t);
+  const put = world.store.put.bind(world.store);
+  let allowed = 0;
+  t.mock.method(world.store, 'put', (name: string, bytes: Uint8Array) =>
+    name.startsWith('changes/') && allowed-- <= 0
+      ? Promise.reject(new MatrixError('UNAVAILABLE', 'Down'))
+      : put(name, bytes),
+  );
+  await (await world.follow()).stop();
+  for (let key = 0; key < 12; key += 1) await world.put(`${key}`, 'x'.repeat(500_000));
+  allowed = 1;
+  const follower = await world.follow();
+  allowed = Number.POSITIVE_INFINITY;
+  await world.cluster.run(SAVED_MS);
+  await follower.stop();
+  assert.deepEqual(await world.damage(), []);
+});
