@@ -2,7 +2,9 @@
 // defaults, rounded values, the changes of webhooks, and foreign text.
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
@@ -91,6 +93,7 @@ async function mutateBackup(t: TestContext): Promise<void> {
       { op: 'add', path: '/spec/template/spec/containers/0/imagePullPolicy', value: 'Always' },
     ],
   });
+  s.follower = await serveLag(t);
   const pod = { resources: { requests: { cpu: '0.0001', memory: '0.1Gi' } } };
   await s.create(KINDS.backup, 'always', { spec: { ...CONTINUOUS, pod } });
   await runPod(s, { state: { running: { startedAt: '2020-01-01T00:00:00Z' } } });
@@ -154,6 +157,17 @@ async function open(t: TestContext): Promise<Scenario> {
   return s;
 }
 
+/** Reports a keyspace that is saved, in place of the pod's metrics port. Returns its URL. */
+async function serveLag(t: TestContext): Promise<string> {
+  const server = createServer(({ url }, response) => {
+    response.statusCode = url === '/metrics' ? 200 : 404;
+    response.end('matrixkv_backup_follow_lag_seconds{keyspace="app"} 0\n');
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${Object(server.address()).port}`;
+}
+
 function sampleOf({ apiVersion, kind }: Kind, spec: JsonObject) {
   return { apiVersion, kind, metadata: { name: 'sample' }, spec };
 }
@@ -183,6 +197,10 @@ async function runPod(s: Scenario, states: JsonObject): Promise<void> {
   const { template } = Object(await s.get(KINDS.deployment, 'always-backup')).spec;
   await s.create(KINDS.pod, 'always', template);
   const container = { name: 'mkv', image: 'mkv', imageID: '', ready: false, restartCount: 0 };
-  const status = { phase: 'Running', containerStatuses: [{ ...container, ...states }] };
+  const status = {
+    phase: 'Running',
+    podIP: '127.0.0.1',
+    containerStatuses: [{ ...container, ...states }],
+  };
   await s.patch(KINDS.pod, 'always/status', { status });
 }
