@@ -49,7 +49,7 @@ export async function enableAndDisableTls(s: Scenario): Promise<void> {
   await s.untilReason('AllHealthy');
   assert.equal(restartsIn(s), 4);
   assert.deepEqual(await s.names(KINDS.secret), OWN_SECRETS);
-  assert.deepEqual(await s.names(KINDS.networkPolicy), ['demo-nodes']);
+  assert.deepEqual(await s.names(KINDS.networkPolicy), ['demo-continuous-backups', 'demo-nodes']);
   assert.deepEqual(await s.names(KINDS.podMonitor), ['demo-nodes']);
   const { data = {} } = await s.get<ConfigMap>(KINDS.configMap, 'demo-trust');
   assert.equal(data['service-account-issuer'], 'https://kubernetes.default.svc');
