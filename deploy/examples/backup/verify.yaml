@@ -1,4 +1,4 @@
-# Verifies the newest backup in the directory demo of the PVC backups, with the key of schedule.yaml.
+# Verifies the directory demo of the PVC backups before a restore, with the key of schedule.yaml.
 # Change the arguments to list, prune or delete backups.
 apiVersion: batch/v1
 kind: Job
