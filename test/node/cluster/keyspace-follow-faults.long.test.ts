@@ -50,6 +50,22 @@ for (const wrong of ['node', 'follower'] as const) {
   });
 }
 
+test('a change without a time is not restored with outdated settings', async (t) => {
+  const { follow, write, restored, cluster, skew, admin, status, remove } = await startFollowed(t);
+  const follower = await follow();
+  await write('before');
+  Object.assign(skew, { node: DAY_MS, follower: DAY_MS, storage: DAY_MS });
+  await admin((keyspaces, limit) => keyspaces.configure({ name: 'k', maxTxnOps: 200 }, limit));
+  await write('after');
+  await cluster.run(SAVED_MS);
+  assert.equal(await restored(), 'key=before');
+  await cluster.run(40_000);
+  await follower.stop();
+  await remove('copy');
+  assert.equal(await restored(), 'key=after');
+  assert.equal((await status('copy')).maxTxnOps, 200);
+});
+
 test('a lasting step of all clocks deletes nothing, and a time that repeats fails', async (t) => {
   const { follow, write, restored, cluster, skew } = await startFollowed(t);
   const follower = await follow({ keep: 3, fullEveryMs: MINUTE_MS });

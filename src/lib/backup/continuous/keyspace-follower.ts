@@ -168,13 +168,16 @@ export class KeyspaceFollower {
     const { era, unsaved } = this.#marks;
     // The marks that are taken during this step may belong to another history.
     const [head, marks] = [must(this.#marks.head, 'A writer must have a head'), [...unsaved]];
+    // Only a mark saves a config, and no change may be restored with an outdated one.
+    const marked = marks.at(-1) ?? writer.lastMark;
+    const { revision } = marked.configTag === head.configTag ? head : marked;
     const isBehind = (): boolean =>
-      writer.position.revision <= head.revision && !this.#tasks.mark.failure;
-    const gap = isBehind() ? await this.#read(writer, head) : undefined;
+      writer.position.revision <= revision && !this.#tasks.mark.failure;
+    const gap = isBehind() ? await this.#read(writer, { ...head, revision }) : undefined;
     for (const mark of marks) {
       if (mark.revision >= writer.position.revision) break;
-      const { at, revision } = writer.lastMark;
-      if (mark.at > at && mark.revision >= revision) await writer.addMark(mark);
+      const { lastMark } = writer;
+      if (mark.at > lastMark.at && mark.revision >= lastMark.revision) await writer.addMark(mark);
     }
     if (gap !== undefined || this.#isFlushDue(writer, isBehind())) {
       await writer.flush();
