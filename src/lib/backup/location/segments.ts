@@ -17,7 +17,7 @@ import { readAhead } from '../tasks/read-ahead.ts';
 import { readObject, type Storage } from './objects.ts';
 
 /** How far below the keyspace's revision the search for the last segment looks, step by step. */
-const SEARCH = { firstRevisions: 2048, factor: 16 };
+const SEARCH = { firstRevisions: 128, factor: 16 };
 
 export interface StoredSegment extends SegmentName {
   readonly storedBytes: number;
