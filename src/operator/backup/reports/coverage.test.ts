@@ -13,7 +13,7 @@ import {
 import type { MatrixKVKeyspace } from '../../keyspace/resource.ts';
 import { conditionOf } from '../../model/world.ts';
 import { withTimes } from '../../status/conditions.ts';
-import { yes } from '../../status/finding.ts';
+import { type Finding, no, yes } from '../../status/finding.ts';
 import {
   at,
   backupOf,
@@ -127,9 +127,9 @@ test('a report outlasts a restart of its pod for two minutes, but no failure', (
 });
 
 /** A keyspace of another namespace, which has been ready since minute 30. */
-function keyspaceOf(shown?: BackedUp): MatrixKVKeyspace {
+function keyspaceOf(shown?: BackedUp, ready: Finding = yes('Available', '')): MatrixKVKeyspace {
   const metadata = { name: 'app', namespace: 'team-a' };
-  const findings = { Ready: yes('Available', ''), ...(shown && { BackedUp: shown.finding }) };
+  const findings = { Ready: ready, ...(shown && { BackedUp: shown.finding }) };
   const conditions = withTimes(findings, { resource: FOLLOWER, now: NOW + 30 * MINUTE });
   const status = { conditions, ...(shown?.period && { restorable: shown.period }) };
   return { apiVersion: '', kind: '', metadata, spec: { cluster: 'kv/demo' }, status };
@@ -204,6 +204,21 @@ test('a backup that lacks a keyspace extends only the periods of the others', ()
   assert.deepEqual(lacking(...'abcdefghij'), lacking(TENANT));
   assert.deepEqual(lacking('other'), ['ScheduledBackup', { from: at(40), until: at(120) }]);
 });
+
+for (const reason of ['KeyspaceLost', 'KeyspaceNotOpen']) {
+  test(`later backups of the cluster do not cover a keyspace with the reason ${reason}`, () => {
+    const keyspace = keyspaceOf(coverageOf([scheduleOf([40, 60])]), no(reason, ''));
+    const after = (from: number, until: number): unknown => {
+      const backups = [scheduleOf([from, until])];
+      return summary(
+        keyspaceCoverageOf({ keyspace, backups, reportOf: () => undefined, now: NOW }),
+      );
+    };
+    assert.deepEqual(after(40, 60), ['ScheduledBackup', { from: at(40), until: at(60) }]);
+    assert.deepEqual(after(60, 120), ['BackupIncomplete', { from: at(60), until: at(60) }]);
+    assert.deepEqual(after(120, 180), ['BackupIncomplete', undefined]);
+  });
+}
 
 test('a damaged backup covers only the keyspaces that are known to be intact', () => {
   const reasonWith = (...damagedKeyspaces: string[]): string | undefined => {

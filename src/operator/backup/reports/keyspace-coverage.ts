@@ -22,6 +22,8 @@ import { isBehind } from './saved-state.ts';
 
 /** The result files of mkv list at most this many keyspaces. */
 const LISTED_MAX = 10;
+/** The reasons of Ready with which a backup leaves the keyspace out, and is still complete. */
+const ABSENT: ReadonlySet<unknown> = new Set(['KeyspaceLost', 'KeyspaceNotOpen']);
 
 const CONTINUOUS = yes('ContinuousBackup', 'a continuous backup saves every change');
 const SCHEDULED = yes('ScheduledBackup', 'a schedule saves the keyspace at certain moments');
@@ -91,7 +93,8 @@ function ofSchedule(backup: MatrixKVBackup, { keyspace }: CoverageInput): Backed
   const { incomplete = false, missingKeyspaces: missing = [], name } = lastBackup;
   const isListComplete = name !== undefined && missing.length < LISTED_MAX;
   const isLacking = incomplete && (!isListComplete || missing.includes(storedNameOf(keyspace)));
-  const since = keyspaceNameOf(backup) === undefined ? existsSince(keyspace) : 0;
+  const isOfCluster = keyspaceNameOf(backup) === undefined;
+  const since = isOfCluster ? existsSince(keyspace) : 0;
   const shown = keyspace.status?.restorable;
   const last = shown?.gaplessFrom === undefined ? shown : undefined;
   if (isLacking) {
@@ -100,6 +103,10 @@ function ofSchedule(backup: MatrixKVBackup, { keyspace }: CoverageInput): Backed
     return { finding: INCOMPLETE, period: last && startingAt(last, from) };
   }
   if (timeOf(restorable.until) < since) return { finding: AWAITING };
+  const isAbsent = isOfCluster && ABSENT.has(conditionOf(keyspace, 'Ready')?.reason);
+  if (isAbsent && timeOf(restorable.until) > timeOf(shown?.until)) {
+    return { finding: INCOMPLETE, period: last && startingAt(last, timeOf(restorable.from)) };
+  }
   // The older backups of the cluster may predate the keyspace.
   const first = last === undefined ? restorable.until : last.from;
   const period =
