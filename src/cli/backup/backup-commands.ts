@@ -86,6 +86,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
     .description('download and check what restores need, for the cluster and every keyspace')
     .addOption(new Option('--backup <name>', 'verify only this backup from `mkv backup list`'))
     .addOption(new Option('--all', 'also verify the superseded backups').conflicts('backup'))
+    .addOption(scheduleOption('verify only this schedule (env: MKV_SCHEDULE)').conflicts('backup'))
     .addOption(keyFileOption())
     .addOption(resultFileOption())
     .addHelpText('after', VERIFY_HELP)

@@ -6,7 +6,7 @@ import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
 import { reportingFailure, writeResult } from './result-file.ts';
-import type { StorageOptions } from './storage-options.ts';
+import { type StorageOptions, scheduleOf } from './storage-options.ts';
 import { withStorage } from './storage-session.ts';
 import { backupToJson, describeContent, describeKeyspace, unreadableToJson } from './summaries.ts';
 
@@ -15,6 +15,7 @@ const DAMAGED_NAMES_MAX = 10;
 interface VerifyOptions extends StorageOptions {
   readonly backup?: string;
   readonly all?: boolean;
+  readonly schedule?: string;
   readonly resultFile?: string;
 }
 
@@ -23,7 +24,11 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
   const { intact, failed } = await reportingFailure(options.resultFile, () =>
     withStorage<Findings>({ options, context, label: 'Verifying' }, async (session) =>
       options.backup === undefined
-        ? await verifyLocation({ ...session, isAll: options.all === true })
+        ? await verifyLocation({
+            ...session,
+            isAll: options.all === true,
+            schedule: scheduleOf(options, context),
+          })
         : { intact: [await verifyBackup({ ...session, name: options.backup })], failed: [] },
     ),
   );
@@ -33,7 +38,10 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
     verified: intact.length + failed.length,
     keyspaces: new Set([...damaged, ...checked.map(({ name }) => name)]).size,
     damaged: failed.length,
-    damagedKeyspaces: [...damaged].slice(0, DAMAGED_NAMES_MAX),
+    // Names none if the damage may concern any.
+    damagedKeyspaces: failed.every(({ keyspaces }) => keyspaces)
+      ? [...damaged].slice(0, DAMAGED_NAMES_MAX)
+      : [],
     error: failed[0]?.error.text,
   });
   if (options.output === 'json') {

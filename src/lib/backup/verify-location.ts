@@ -30,17 +30,25 @@ export interface FailedBackup extends UnreadableBackup {
   readonly keyspaces?: readonly string[] | undefined;
 }
 
-/** Without `isAll`, it leaves out the scheduled backups of which everything has a newer copy. */
-export async function verifyLocation(
-  options: BackupContext & { readonly isAll?: boolean },
-): Promise<Findings> {
+export interface LocationOptions extends BackupContext {
+  /** Includes the scheduled backups of which everything has a newer copy. */
+  readonly isAll?: boolean;
+  /** Checks only its backups. Until it has one, those of 0.2.0 stand in, which have no schedule. */
+  readonly schedule?: string | undefined;
+}
+
+export async function verifyLocation(options: LocationOptions): Promise<Findings> {
+  const { schedule, store } = options;
   const { backups, unreadable } = await listBackups(options);
-  if (backups.length + unreadable.length === 0) {
-    throw new MatrixError('NOT_FOUND', `${options.store.location} has no backups`);
+  const bySchedule = Map.groupBy(backups, (backup) => backup.schedule);
+  const own = schedule ? (bySchedule.get(schedule) ?? bySchedule.get(undefined) ?? []) : backups;
+  if (own.length + unreadable.length === 0) {
+    const text = `${store.location} has no backups${schedule ? ` of schedule ${schedule}` : ''}`;
+    throw new MatrixError('NOT_FOUND', text);
   }
   const timelines = await listTimelines(options);
   const chosen =
-    options.isAll === true ? backups : await restorableOf(options, { backups, timelines });
+    options.isAll === true ? own : await restorableOf(options, { backups: own, timelines });
   const intact: VerifiedBackup[] = [];
   const failed: FailedBackup[] = [...unreadable];
   failed.push(...(await findLosses(options, { backups, timelines })));

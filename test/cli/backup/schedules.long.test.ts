@@ -23,6 +23,9 @@ test('schedules with different names or --keep do not prune each other', async (
     backups.map(({ schedule }: { schedule: string }) => schedule),
     ['keep-12', 'monthly', 'keep-1'],
   );
+  const verify = (name: string) => node.mkv(['backup', 'verify', location, '--schedule', name]);
+  assert.equal((await verify('monthly')).out.match(/is intact/g)?.length, 1);
+  assert.equal((await verify('weekly')).code, 1);
   assert.equal((await node.mkv(['backup', 'create', location, '--schedule=ü'])).code, 2);
 });
 

@@ -30,6 +30,7 @@ export function verificationJob(input: WorkloadInput): KubeObject {
     command: ['backup', 'verify'],
     // The status offers the older backups of a schedule too.
     options: ['--all'],
+    schedule: resource.metadata.name,
     labels,
     // Its lock keeps a prune from deleting what it reads.
     isReadOnly: false,
