@@ -155,6 +155,20 @@ describe('npm run bench', { timeout: 1_800_000 }, () => {
     assert.ok(isObject(backup) && Number(backup['uploadedBytes']) > 1e6, 'The data was compressed');
   });
 
+  test('measures the restart and the prune of a continuous backup', async () => {
+    const options = ['--follow', '--size', '1', '--rounds', '1', '--output', 'json'];
+    const { followCosts } = await reportOf(startProgram([BENCH, ...options]));
+    assert.ok(isObject(followCosts));
+    const { restarts, prune, backupMs } = followCosts;
+    for (const figures of [restarts, prune, backupMs].flat()) {
+      assert.ok(isObject(figures));
+      assert.ok(
+        Object.values(figures).every((figure) => Number(figure) > 0),
+        JSON.stringify(figures),
+      );
+    }
+  });
+
   test('measures a cluster that grows', async () => {
     const options = ['--grow', '--data', '1MB,2MB', '--seconds', '0.2', '--output', 'json'];
     const stages = objectsIn(await reportOf(startProgram([BENCH, ...options])), 'growth');

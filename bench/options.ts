@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util';
 import { parseSize } from '../src/lib/kernel/quantity.ts';
 import { orUsageError, readNumber, UsageError } from '../test/harness/usage-error.ts';
 import type { BackupPlan } from './modes/backup/backup-costs.ts';
+import type { FollowPlan } from './modes/backup/follow-costs.ts';
 import type { ComparisonPlan } from './modes/compare/comparison.ts';
 import {
   isWorkload,
@@ -35,6 +36,7 @@ export interface BenchOptions {
   readonly comparison: ComparisonPlan;
   readonly recovery: RecoveryPlan;
   readonly backup: BackupPlan;
+  readonly follow: FollowPlan;
   readonly growth: GrowthPlan;
   readonly shards: ShardsPlan;
   readonly prophet: readonly ClusterSize[];
@@ -56,6 +58,7 @@ const SPECIAL_MODES = [
   'http',
   'recover',
   'backup',
+  'follow',
   'grow',
   'shards',
   'prophet',
@@ -96,6 +99,7 @@ const DATA_BYTES_MIN = 1e6;
 const DATA_BYTES_MAX = 1e12;
 const SHARDS_MAX = 50_000;
 const TENANTS = '30';
+const FOLLOWED_TENANTS = '100';
 const TENANTS_MAX = 100;
 
 export const HELP = `Benchmarks a three-node MatrixKV cluster on this machine. Every write is fsynced before it is acknowledged.
@@ -115,6 +119,8 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --backup [options]         speed and memory of a backup and a restore, and the size of a second backup.
                                               Needs free disk space of five times the data
       --shards N                              the number of shards for measuring the write pause (default 1000)
+  npm run bench -- --follow [--size N]        restart and prune of a continuous backup of 100 (or N) busy keyspaces with a week of
+                                              history, in storage that takes 100 ms for each request. About 5 minutes
   npm run bench -- --grow [options]           throughput, maximum latency, memory, disk usage and shards at 100 MB, 1 GB
                                               and 4 GB of data, with a JavaScript heap of 512 MiB. About 10 minutes
   npm run bench -- --shards N [options]       CPU time and memory of an idle cluster with N shards
@@ -191,6 +197,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     comparison: { ...grid, rounds, seconds },
     recovery: { rounds, dataBytes: Math.max(...sizes) },
     backup: { rounds, dataBytes: Math.max(...sizes), shards },
+    follow: { keyspaces: readTenants(values, mode), rounds },
     growth: { sizes, seconds },
     shards: { shards, seconds },
     prophet: values.quick ? PROPHET_SIZES.slice(0, 1) : PROPHET_SIZES,
@@ -210,8 +217,8 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
 /** `given` applies only where the command line has the option. */
 function readScenarios(values: Values, given: ShardsPlan): readonly Scenario[] {
   if (values.scenarios === undefined) {
-    if (values.size === undefined || values.tenants) return [];
-    throw new UsageError('--size needs --scenarios or --tenants');
+    if (values.size === undefined || values.tenants || values.follow) return [];
+    throw new UsageError('--size needs --scenarios, --tenants or --follow');
   }
   return listOf(values.scenarios).map((name) => {
     if (!isScenario(name)) {
@@ -229,8 +236,11 @@ function readScenarios(values: Values, given: ShardsPlan): readonly Scenario[] {
 }
 
 function readTenants({ size }: Values, mode: BenchOptions['mode']): number {
-  const given = mode === 'tenants' ? size : undefined;
-  return readNumber('size', given ?? TENANTS, { min: 1, max: TENANTS_MAX });
+  const given = mode === 'tenants' || mode === 'follow' ? size : undefined;
+  return readNumber('size', given ?? (mode === 'follow' ? FOLLOWED_TENANTS : TENANTS), {
+    min: 1,
+    max: TENANTS_MAX,
+  });
 }
 
 function defaultsOf(mode: BenchOptions['mode']): typeof DEFAULTS {
@@ -250,7 +260,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --tenants, --move, --kubernetes, --scale-out, --adapt and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --follow, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --tenants, --move, --kubernetes, --scale-out, --adapt and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -314,6 +324,7 @@ function parse(argv: readonly string[]) {
       http: { type: 'boolean', default: false },
       recover: { type: 'boolean', default: false },
       backup: { type: 'boolean', default: false },
+      follow: { type: 'boolean', default: false },
       grow: { type: 'boolean', default: false },
       prophet: { type: 'boolean', default: false },
       keyspaces: { type: 'boolean', default: false },

@@ -11,6 +11,8 @@ import { writeCertificates } from '../systems/matrixkv-tls.ts';
 import { formatAdaptation, measureAdaptation } from './adapt/adaptation.ts';
 import { measureBackups } from './backup/backup-costs.ts';
 import { formatBackupCosts } from './backup/backup-table.ts';
+import { measureFollowing } from './backup/follow-costs.ts';
+import { formatFollowCosts } from './backup/follow-table.ts';
 import { type ComparisonPlan, compare } from './compare/comparison.ts';
 import { formatComparison } from './compare/summary.ts';
 import { cellsOf } from './compare/workloads.ts';
@@ -57,6 +59,10 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
     case 'backup': {
       const backupCosts = await measureBackups(options.backup, stop);
       return findingsOf(formatBackupCosts(backupCosts), { backupCosts });
+    }
+    case 'follow': {
+      const followCosts = await measureFollowing(options.follow, stop);
+      return findingsOf(formatFollowCosts(followCosts), { followCosts });
     }
     case 'grow': {
       const growth = await measureGrowth(options.growth, stop);

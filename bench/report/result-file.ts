@@ -3,6 +3,7 @@
 import type { Machine } from '../harness/machine.ts';
 import type { Adaptation } from '../modes/adapt/adaptation.ts';
 import type { BackupCosts } from '../modes/backup/backup-costs.ts';
+import type { FollowCosts } from '../modes/backup/follow-costs.ts';
 import type { Measurement } from '../modes/compare/comparison.ts';
 import type { CounterRound } from '../modes/counter/counter-run.ts';
 import type { GrowthStage } from '../modes/grow/growth.ts';
@@ -30,6 +31,7 @@ export interface Result {
   readonly measurements?: readonly Measurement[];
   readonly recovery?: Recovery;
   readonly backupCosts?: BackupCosts;
+  readonly followCosts?: FollowCosts;
   readonly growth?: readonly GrowthStage[];
   readonly idleShards?: IdleShards;
   readonly queue?: readonly QueueStage[];
