@@ -2,10 +2,10 @@
 
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { BackupError } from '../../lib/backup/backup-error.ts';
-import type { WantedMoment } from '../../lib/backup/continuous/find-moment.ts';
 import type { Import } from '../../lib/backup/restore/keyspace-import.ts';
 import { isFinished, restoreKeyspace } from '../../lib/backup/restore/restore-keyspace.ts';
 import { choiceIn } from '../../lib/backup/restore/restore-source.ts';
+import type { WantedMoment } from '../../lib/backup/timeline/find-moment.ts';
 import { formatTime } from '../../lib/kernel/clock.ts';
 import { type CommandContext, endpointsOf, printJson } from '../command-context.ts';
 import { warnAfterImport } from '../keyspace/full-warning.ts';

@@ -1,12 +1,12 @@
 // Runs `mkv backup list`.
 
-import { findPeriods } from '../../lib/backup/continuous/periods.ts';
 import { basesOf } from '../../lib/backup/format/base.ts';
 import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
 import { chosenKeyspaces } from '../../lib/backup/format/manifest-scope.ts';
 import { listBackups } from '../../lib/backup/list-backups.ts';
 import type { Storage } from '../../lib/backup/location/objects.ts';
 import { newestOfEachInstance } from '../../lib/backup/retention/cluster-instances.ts';
+import { findPeriods } from '../../lib/backup/timeline/periods.ts';
 import { formatTime } from '../../lib/kernel/clock.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';

@@ -2,7 +2,6 @@
 
 import { BackupError, withAdvice } from './backup-error.ts';
 import { type Advance, startProgress } from './context.ts';
-import { type VerifiedChanges, verifyChanges } from './continuous/verify-changes.ts';
 import { basesOf } from './format/base.ts';
 import type { Chunk } from './format/chunk.ts';
 import {
@@ -16,6 +15,7 @@ import { checkPresent, sizeOf, verifyChunks } from './location/chunks.ts';
 import type { BackupChoice } from './location/manifests.ts';
 import { withLockedBackup } from './location/reader-lock.ts';
 import { cancellable } from './tasks/cancellation.ts';
+import { type VerifiedChanges, verifyChanges } from './timeline/verify-changes.ts';
 
 const REPAIR_ADVICE =
   'Run `mkv backup create --full`: it makes an intact backup, and replaces the chunk if the cluster still has the same data';

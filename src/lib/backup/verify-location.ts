@@ -4,7 +4,6 @@
 import { MatrixError } from '../kernel/errors.ts';
 import { asResult, BackupError } from './backup-error.ts';
 import { type BackupContext, notify, startProgress } from './context.ts';
-import { findLostBackup, type LossQuery } from './continuous/lost-backups.ts';
 import { basesOf } from './format/base.ts';
 import type { BackupSummary } from './format/manifest.ts';
 import { manifestObject, timelinePrefix } from './format/object-names.ts';
@@ -14,6 +13,7 @@ import { readManifest, type UnreadableBackup } from './location/manifests.ts';
 import { listTimelines } from './location/timelines.ts';
 import { instanceOf } from './retention/cluster-instances.ts';
 import { forEachConcurrently } from './tasks/task-group.ts';
+import { findLostBackup, type LossQuery } from './timeline/lost-backups.ts';
 import { type VerifiedBackup, verifyBackup } from './verify-backup.ts';
 
 /** Only for backups of single keyspaces, whose many small segments make each wait a lot. */

@@ -8,8 +8,6 @@ import {
   ContinuousBackup,
   type FollowOptions,
 } from '../../../src/lib/backup/continuous/continuous-backup.ts';
-import type { WantedMoment } from '../../../src/lib/backup/continuous/find-moment.ts';
-import { findPeriods } from '../../../src/lib/backup/continuous/periods.ts';
 import { basesOf } from '../../../src/lib/backup/format/base.ts';
 import { segmentNameOf } from '../../../src/lib/backup/format/object-names.ts';
 import { listBackups } from '../../../src/lib/backup/list-backups.ts';
@@ -19,6 +17,8 @@ import {
   restoreKeyspace,
 } from '../../../src/lib/backup/restore/restore-keyspace.ts';
 import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
+import type { WantedMoment } from '../../../src/lib/backup/timeline/find-moment.ts';
+import { findPeriods } from '../../../src/lib/backup/timeline/periods.ts';
 import { verifyBackup } from '../../../src/lib/backup/verify-backup.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { toHex, utf8 } from '../../../src/lib/kernel/bytes.ts';

@@ -6,7 +6,7 @@ import type { BackupContext } from '../context.ts';
 import type { FollowedBase } from '../format/base.ts';
 import type { Mark } from '../format/manifest-scope.ts';
 import { findLastSegment, readSegment } from '../location/segments.ts';
-import { type Lineage, lineageOfBase, lineageOfSegment } from './lineage.ts';
+import { type Lineage, lineageOfBase, lineageOfSegment } from '../timeline/lineage.ts';
 import type { Head } from './marks.ts';
 
 export interface SavedEnd {

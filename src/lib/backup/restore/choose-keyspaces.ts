@@ -5,14 +5,14 @@ import { formatTime } from '../../kernel/clock.ts';
 import { hasCode, MatrixError } from '../../kernel/errors.ts';
 import { BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
-import { checkNothingLater, type Found, findLatest } from '../continuous/find-latest.ts';
-import { findMoment } from '../continuous/find-moment.ts';
 import type { Manifest } from '../format/manifest.ts';
 import { type BackupList, listBackups } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
 import { findDeletion, listFollowedKeyspaces } from '../location/timelines.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
+import { checkNothingLater, type Found, findLatest } from '../timeline/find-latest.ts';
+import { findMoment } from '../timeline/find-moment.ts';
 import { type ImportAt, importAt } from './load-changes.ts';
 import { type Choice, choiceIn } from './restore-source.ts';
 

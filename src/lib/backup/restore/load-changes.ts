@@ -3,10 +3,10 @@
 import type { KeyspaceLease } from '../../api/keyspace/keyspace-service.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Advance, BackupContext } from '../context.ts';
-import { lineageOfBase } from '../continuous/lineage.ts';
-import { configAt, type Moment } from '../continuous/moment.ts';
-import { Replay, type ReplayOptions } from '../continuous/replay.ts';
 import type { KeyspaceSummary, Manifest } from '../format/manifest.ts';
+import { lineageOfBase } from '../timeline/lineage.ts';
+import { configAt, type Moment } from '../timeline/moment.ts';
+import { Replay, type ReplayOptions } from '../timeline/replay.ts';
 import {
   checkCounts,
   type Import,

@@ -9,10 +9,6 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { withAdvice } from '../backup-error.ts';
 import { type Advance, notify, startProgress } from '../context.ts';
-import { type Found, findLatest } from '../continuous/find-latest.ts';
-import { findMoment, type WantedMoment } from '../continuous/find-moment.ts';
-import type { Moment } from '../continuous/moment.ts';
-import type { ReplayOptions } from '../continuous/replay.ts';
 import type { Wanted } from '../default-backup.ts';
 import { chunksOfKeyspace, type KeyspaceSummary, summarizeKeyspace } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
@@ -20,6 +16,10 @@ import { checkPresent, sizeOf } from '../location/chunks.ts';
 import { type ReaderLockOptions, withLockedBackup } from '../location/reader-lock.ts';
 import { cancellable } from '../tasks/cancellation.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
+import { type Found, findLatest } from '../timeline/find-latest.ts';
+import { findMoment, type WantedMoment } from '../timeline/find-moment.ts';
+import type { Moment } from '../timeline/moment.ts';
+import type { ReplayOptions } from '../timeline/replay.ts';
 import {
   conflictOf,
   createKeyspace,

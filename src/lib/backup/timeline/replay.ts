@@ -12,8 +12,8 @@ import type { Advance, BackupContext } from '../context.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
 import { readKeyspaceChunk } from '../location/chunks.ts';
 import { readSegments } from '../location/segments.ts';
+import type { Moment } from '../timeline/moment.ts';
 import { checkSameHistory, type Lineage, lineageOfSegment } from './lineage.ts';
-import type { Moment } from './moment.ts';
 
 /** The TTL for a lease that ended before the follower read it. Its holder has time to renew it. */
 const UNKNOWN_TTL_SECONDS = 60;

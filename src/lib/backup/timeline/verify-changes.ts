@@ -7,8 +7,8 @@ import { type Base, isFollowed } from '../format/base.ts';
 import { timelinePrefix } from '../format/object-names.ts';
 import { readConfigs } from '../location/configs.ts';
 import { listSegments, readSegment, readSegments } from '../location/segments.ts';
-import { checkSameHistory, lineageOfBase, lineageOfSegment } from './lineage.ts';
-import { chainFrom } from './periods.ts';
+import { checkSameHistory, lineageOfBase, lineageOfSegment } from '../timeline/lineage.ts';
+import { chainFrom } from '../timeline/periods.ts';
 
 export interface VerifiedChanges {
   readonly segments: number;
