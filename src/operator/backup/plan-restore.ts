@@ -28,7 +28,11 @@ import {
   type Success,
 } from './resources.ts';
 import { describeApplicable, effectOf } from './restore-effect.ts';
-import { describeFutureMoment, hasFailedPermanently } from './restore-mistakes.ts';
+import {
+  describeFutureMoment,
+  hasFailedPermanently,
+  recordFutureMoment,
+} from './restore-mistakes.ts';
 import { receiptOf } from './restore-receipt.ts';
 import { recordedResultOf, recordResult, successIn } from './restore-record.ts';
 import { isForSpecOf, restoreJob } from './workloads.ts';
@@ -56,7 +60,7 @@ function planCurrent(world: World): Plan {
     return {
       ...planWith(world, { complete }),
       write: missingReceipt(world),
-      patches: recordResult(resource),
+      patches: status.phase === 'Completed' ? recordResult(resource) : recordFutureMoment(world),
     };
   }
   const job = ownWorkloadOf(world);

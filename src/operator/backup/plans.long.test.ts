@@ -667,6 +667,23 @@ test('a time that was in the future when it was set fails, however late the oper
   assert.deepEqual([planFor(9, edited), planFor(11, edited)], ['Job', 'Failed MomentInFuture']);
 });
 
+test('a rejected time never runs, even without the status or after another change', () => {
+  const world = { ...tenantWorld({}), now: NOW + 60 * MINUTE };
+  const future = { ...RESTORE, spec: { ...SPEC, keyspace: 'a', at: at(5) } };
+  const { status } = planRestore({ ...world, resource: future });
+  const [patch] = planRestore({ ...world, resource: { ...future, status } }).patches ?? [];
+  const marked = changed(future, must(patch, 'The time is recorded').metadata);
+  const managedFields = [{ time: at(30), fieldsV1: { 'f:spec': { 'f:at': {} } } }];
+  const edited = changed({ ...marked, status }, { generation: 2, managedFields });
+  for (const resource of [changed(marked, { creationTimestamp: at(30) }), edited]) {
+    const plan = planRestore({ ...world, resource });
+    const reason = conditionOf(plan, 'Stalled')?.reason;
+    assert.deepEqual([plan.write, reason], [undefined, 'MomentInFuture']);
+  }
+  const corrected = { ...edited, spec: { ...future.spec, at: at(4) } };
+  assert.equal(planRestore({ ...world, resource: corrected }).write?.kind, 'Job');
+});
+
 test('the restore of a keyspace starts while another one has no quorum', () => {
   const status = { ...unavailable('ShardQuorumLost').cluster?.status, clusterVersion: 16 };
   const world = { ...tenantWorld({}, { cluster: clusterOf({}, status) }), resource: ROLLBACK };

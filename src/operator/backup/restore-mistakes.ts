@@ -8,7 +8,7 @@ import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
 import { isControlledBy } from '../cluster/ownership.ts';
 import { part, text } from '../cluster/spec-fields.ts';
 import type { Job, Pod } from '../kube/objects.ts';
-import type { BackupWorld } from './backup-world.ts';
+import type { BackupWorld, ObjectPatch } from './backup-world.ts';
 import { exitOf, timeOf } from './job-outcome.ts';
 import type { MatrixKVRestore } from './resources.ts';
 
@@ -22,6 +22,8 @@ const PERMANENT_CODES: ReadonlySet<unknown> = new Set([
   'STORAGE_DENIED',
   'UNSUPPORTED',
 ]);
+/** Holds a rejected `at`, because neither the status nor the time of a field is permanent. */
+const REJECTED_ANNOTATION = 'matrixkv.io/rejected-at';
 /** Kubernetes truncates its times to seconds, and the user's clock may be slightly ahead. */
 const CLOCK_SLACK_MS = 2_000;
 /** How long a continuous backup may take to cover a moment. It saves an idle keyspace rarely. */
@@ -30,9 +32,23 @@ const SAVE_MS = { at: 90_000, atRevision: 10_000 };
 /** Why `spec.at` is a mistake, if it was in the future when it was set. */
 export function describeFutureMoment(world: World): string | undefined {
   const at = momentOf(world.resource);
-  const requestedAt = whenSet('at', world);
-  if (at === undefined || at <= requestedAt + CLOCK_SLACK_MS) return undefined;
-  return `nothing was changed, because spec.at (${formatTime(at)}) was in the future when it was set (${formatTime(requestedAt)}): check its time zone, or omit it to restore everything that was saved`;
+  if (at === undefined) return undefined;
+  const isFuture = at > whenSet('at', world) + CLOCK_SLACK_MS;
+  if (!isFuture && !isRejected(world.resource)) return undefined;
+  return `nothing was changed, because spec.at (${formatTime(at)}) was in the future when it was set: check its time zone, or omit it to restore everything that was saved`;
+}
+
+/** Keeps a restore that has failed with a future `at` from running once that time has passed. */
+export function recordFutureMoment(world: World): readonly ObjectPatch[] {
+  const { resource } = world;
+  if (isRejected(resource) || describeFutureMoment(world) === undefined) return [];
+  const annotations = { [REJECTED_ANNOTATION]: String(resource.spec?.['at']) };
+  return [{ object: resource, metadata: { annotations } }];
+}
+
+function isRejected(resource: MatrixKVRestore): boolean {
+  const rejected = parseTime(resource.metadata.annotations?.[REJECTED_ANNOTATION] ?? '');
+  return rejected !== undefined && rejected === momentOf(resource);
 }
 
 /** Whether the Job's last attempt has failed in a way that the next one would repeat. */
