@@ -167,6 +167,7 @@ fails is retried and stops no other, and a changed key or credentials file appli
   {"targets": [{"name": "a", "location": "s3://bucket-a", "keyspaces": ["tenant-a"]}]}
 A target may have keyFile, keep, fullEvery, rate and schedule, and s3 with endpoint, region, caBundle
 and credentialsDirectory, which holds the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+With allowMissing, a keyspace that does not exist has no lag, and only /coverage reports it.
 
 Examples:
   mkv backup follow /var/backups/matrixkv --keep 7 --metrics-listen 127.0.0.1:9090

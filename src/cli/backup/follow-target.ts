@@ -2,9 +2,11 @@
 // serves the other targets.
 
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
+import { BackupError } from '../../lib/backup/backup-error.ts';
 import type { FollowOptions } from '../../lib/backup/continuous/continuous-backup.ts';
 import { AssertionError } from '../../lib/kernel/assert.ts';
 import { sleep } from '../../lib/kernel/clock.ts';
+import { hasCode } from '../../lib/kernel/errors.ts';
 import type { CommandContext } from '../command-context.ts';
 import type { FollowedLocation } from './followed-location.ts';
 import { readKeyFile } from './key-file.ts';
@@ -34,7 +36,8 @@ export async function followTarget(run: TargetRun): Promise<void> {
       if (error instanceof AssertionError) throw error;
       if (signal.aborted) return;
       const { message } = toCliError(error, signal);
-      location.fail(message);
+      const isMissing = hasCode(error, 'NOT_FOUND') && !(error instanceof BackupError);
+      location.fail(message, { isMissing });
       if (message !== last)
         onProgress?.({ type: 'notice', message: `Cannot start, retrying: ${message}` });
       last = message;
@@ -72,16 +75,19 @@ async function follow({ target, location, shared, context }: TargetRun): Promise
   const environment = await environmentOf(target, context.environment);
   const store = await openStore({ location: target.location, environment, creates: true }, shared);
   try {
-    await location.follow({
-      ...shared,
-      store,
-      key,
-      only,
-      schedule: target.schedule ?? shared.schedule,
-      keep: target.keep ?? shared.keep,
-      fullEveryMs: target.fullEveryMs ?? shared.fullEveryMs,
-      bytesPerSecondMax: target.bytesPerSecondMax ?? shared.bytesPerSecondMax,
-    });
+    await location.follow(
+      {
+        ...shared,
+        store,
+        key,
+        only,
+        schedule: target.schedule ?? shared.schedule,
+        keep: target.keep ?? shared.keep,
+        fullEveryMs: target.fullEveryMs ?? shared.fullEveryMs,
+        bytesPerSecondMax: target.bytesPerSecondMax ?? shared.bytesPerSecondMax,
+      },
+      target,
+    );
   } finally {
     store.close();
   }

@@ -1,6 +1,6 @@
 // Runs the continuous backup of one location, and tells what it has saved.
 
-import type { TargetCoverage } from '../../lib/api/follow-targets.ts';
+import type { FollowTarget, TargetCoverage } from '../../lib/api/follow-targets.ts';
 import type { KeyspaceService } from '../../lib/api/keyspace/keyspace-service.ts';
 import {
   ContinuousBackup,
@@ -21,6 +21,8 @@ export class FollowedLocation {
   /** Without keyspaces, only this tells a cluster that has none from one that does not respond. */
   #isListed = false;
   #problem: string | undefined;
+  #isMissing = false;
+  #allowsMissing = false;
 
   constructor(name: string, cluster: Target) {
     this.#name = name;
@@ -31,16 +33,25 @@ export class FollowedLocation {
     const keyspaces = Array.from(this.#backup?.coverage() ?? [], ([name, coverage]) => ({
       ...coverage,
       name,
-      lagMs: Math.max(0, Math.round(coverage.lagMs)),
+      lagMs:
+        coverage.isMissing && this.#allowsMissing ? 0 : Math.max(0, Math.round(coverage.lagMs)),
       problem: coverage.problem?.slice(0, PROBLEM_LENGTH_MAX),
     }));
     return keyspaces.length > 0 || this.#isListed
       ? { name: this.#name, keyspaces }
-      : { name: this.#name, problem: this.#problem?.slice(0, PROBLEM_LENGTH_MAX) };
+      : {
+          name: this.#name,
+          problem: this.#problem?.slice(0, PROBLEM_LENGTH_MAX),
+          ...(this.#isMissing && { isMissing: true }),
+        };
   }
 
-  async follow(options: Omit<FollowOptions, 'keyspaces' | 'changes'>): Promise<void> {
+  async follow(
+    options: Omit<FollowOptions, 'keyspaces' | 'changes'>,
+    { allowMissing = false }: Pick<FollowTarget, 'allowMissing'> = {},
+  ): Promise<void> {
     const { clock } = options;
+    this.#allowsMissing = allowMissing;
     this.#backup = new ContinuousBackup({
       ...options,
       keyspaces: this.#observed(httpKeyspaceService(this.#cluster, clock)),
@@ -52,11 +63,13 @@ export class FollowedLocation {
       this.#backup = undefined;
       this.#isListed = false;
       this.#problem = undefined;
+      this.#isMissing = false;
     }
   }
 
   /** Reports why the location is not followed, until it is again. */
-  fail(problem: string): void {
+  fail(problem: string, { isMissing }: { readonly isMissing: boolean }): void {
+    this.#isMissing = isMissing;
     this.#problem = problem;
   }
 

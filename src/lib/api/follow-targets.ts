@@ -2,6 +2,7 @@
 // response of /coverage.
 
 import {
+  booleanIn,
   fractionIn,
   type JsonObject,
   numberIn,
@@ -24,6 +25,8 @@ export const TARGET = {
   name: stringIn,
   location: stringIn,
   keyspaces: stringsIn,
+  /** A keyspace that does not exist has no lag, because the reader of /coverage judges it. */
+  allowMissing: optional(booleanIn),
   keyFile: optional(stringIn),
   schedule: optional(stringIn),
   keep: optional(numberIn),
@@ -37,6 +40,7 @@ const KEYSPACE_COVERAGE = {
   lagMs: fractionIn,
   period: optional(objectOf({ from: timeIn, gaplessFrom: timeIn, until: timeIn })),
   problem: optional(stringIn),
+  isMissing: optional(booleanIn),
 };
 
 const TARGET_COVERAGE = {
@@ -46,6 +50,8 @@ const TARGET_COVERAGE = {
   keyspaces: optional(listOf(KEYSPACE_COVERAGE)),
   /** Why `keyspaces` is absent, unless the target is only starting. */
   problem: optional(stringIn),
+  /** The problem is that the target's keyspace does not exist, and has no backups. */
+  isMissing: optional(booleanIn),
 };
 
 export const COVERAGE = { targets: listOf(TARGET_COVERAGE) };

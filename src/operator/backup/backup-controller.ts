@@ -4,7 +4,7 @@
 
 import type { Clock } from '../../lib/kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { clusterNameOf } from '../cluster/spec-fields.ts';
+import { clusterNameOf, text } from '../cluster/spec-fields.ts';
 import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
 import type { Fetch } from '../database/database-client.ts';
 import type { OwnerAdmissions } from '../execute/admissions.ts';
@@ -16,7 +16,7 @@ import {
   KubeError,
   type ObjectKey,
 } from '../kube/kube-client.ts';
-import { keyOf } from '../kube/object-key.ts';
+import { keyOf, parseKey } from '../kube/object-key.ts';
 import type { ConfigMap, KubeObject, Pod, Secret } from '../kube/objects.ts';
 import { kindOf } from '../kube/resource-paths.ts';
 import { hashOf } from '../objects/hash.ts';
@@ -42,7 +42,15 @@ import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
 import { type Report, readReports } from './reports/read-report.ts';
 import type { Reports } from './reports/reports.ts';
-import { isContinuous, isPooled, keyspaceNameOf, locationOf, type Resource } from './resources.ts';
+import { isKeyspaceMissing } from './reports/saved-state.ts';
+import {
+  isContinuous,
+  isPooled,
+  keyspaceNameOf,
+  locationOf,
+  namesNamespace,
+  type Resource,
+} from './resources.ts';
 import { receiptName } from './restore-receipt.ts';
 import { observeVerification } from './verification/observe-verification.ts';
 import { withVerification } from './verification/plan-verification.ts';
@@ -73,6 +81,7 @@ type Observed = Pick<
   | 'certificatesHash'
   | 'receipt'
   | 'report'
+  | 'lacksKeyspaceResource'
   | 'siblings'
   | 'verification'
 >;
@@ -183,14 +192,30 @@ async function observe(resource: Resource, options: BackupControllerOptions): Pr
   if (resource.kind !== KINDS.backup.kind) return observed;
   const isSibling = (other: KubeObject): boolean =>
     other.metadata.namespace === namespace && clusterNameOf(other) === clusterNameOf(resource);
+  const report = hasDeployment
+    ? await askPod(resource, { ...options, pods })
+    : options.reports.get(resource);
+  const isMissing = report !== undefined && isKeyspaceMissing(report);
   return {
     ...observed,
-    report: hasDeployment
-      ? await askPod(resource, { ...options, pods })
-      : options.reports.get(resource),
+    report,
+    lacksKeyspaceResource: isMissing && (await lacksKeyspaceResource(resource, kube)),
     siblings: cached(KINDS.backup).filter(isSibling),
     verification: await observeVerification(resource, { kube, cached, now: clock.wallNow() }),
   };
+}
+
+/** False if the operator may not read the namespace, because the keyspace may then be lost. */
+async function lacksKeyspaceResource(backup: Resource, kube: KubeClient): Promise<boolean> {
+  const name = text(backup.spec ?? {}, 'keyspace') ?? '';
+  const key = namesNamespace(backup) ? parseKey(name) : { ...keyOf(backup), name };
+  try {
+    const keyspace = await kube.get(KINDS.keyspace, key);
+    return keyspace === undefined || keyspace.metadata.deletionTimestamp !== undefined;
+  } catch (error) {
+    if (!isRejection(error)) throw error;
+    return false;
+  }
 }
 
 async function askPod(

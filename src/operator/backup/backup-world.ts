@@ -36,6 +36,8 @@ export interface BackupWorld<R extends Resource = Resource> {
   readonly receipt?: ConfigMap | undefined;
   /** For a continuous backup: what its pod has saved. */
   readonly report?: Report | undefined;
+  /** For a continuous backup whose keyspace is missing: no MatrixKVKeyspace asks for it either. */
+  readonly lacksKeyspaceResource?: boolean;
   /** For a backup in a pool: whether the shared pod runs. */
   readonly poolProcess?: Finding | undefined;
   /** For a backup: all backups of its cluster. */

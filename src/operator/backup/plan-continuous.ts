@@ -3,6 +3,7 @@
 
 import { keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
+import { conditionOf } from '../model/world.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { specHashOf } from '../objects/owned-object.ts';
 import { withTimes } from '../status/conditions.ts';
@@ -43,6 +44,10 @@ const REQUEUE_POOLED_MS = 300_000;
 const REWRITE_MS = 45_000;
 
 const SUSPENDED = no('Suspended', 'spec.suspend is true: no change is saved');
+const DELETED = yes(
+  'KeyspaceDeleted',
+  'the keyspace was deleted, and its backups expire with the window',
+);
 
 export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
   const { resource, report = NOT_STARTED, now } = world;
@@ -100,7 +105,17 @@ function stateOf(world: World, saved: SavedState): SavedState {
   if (cluster !== undefined && isStopped(cluster)) {
     return { ready: isRunning ? CLUSTER_STOPPED : process, stale: CLUSTER_STOPPED };
   }
-  return isRunning ? saved : { ready: process, stale: yes('NotFollowing', process.message) };
+  if (!isRunning) return { ready: process, stale: yes('NotFollowing', process.message) };
+  return isDeleted(world, saved)
+    ? { ready: DELETED, stale: no(DELETED.reason, DELETED.message) }
+    : saved;
+}
+
+/** A keyspace that was never saved may be mistyped, so its backup is stale. */
+function isDeleted({ resource, lacksKeyspaceResource }: World, { period }: SavedState): boolean {
+  if (!lacksKeyspaceResource) return false;
+  const wasSaved = (period ?? statusAtLocation(resource).restorable) !== undefined;
+  return wasSaved || conditionOf(resource, 'Stale')?.reason === DELETED.reason;
 }
 
 function processOf(world: World): Finding {

@@ -47,8 +47,10 @@ export class ContinuousBackup {
 
   /** By keyspace. */
   coverage(): ReadonlyMap<string, Coverage> {
+    const coverageOf = ({ coverage, isKeyspaceMissing }: KeyspaceFollower): Coverage =>
+      this.#options.only && isKeyspaceMissing ? { ...coverage, isMissing: true } : coverage;
     return new Map(
-      Array.from(this.#followers, ([name, { follower }]) => [name, follower.coverage]),
+      Array.from(this.#followers, ([name, { follower }]) => [name, coverageOf(follower)]),
     );
   }
 

@@ -7,6 +7,8 @@ export interface Coverage {
   readonly period?: CoveredPeriod | undefined;
   /** Why the follower currently fails. */
   readonly problem?: string | undefined;
+  /** A keyspace that is followed by name does not exist. It may be deleted, or lost. */
+  readonly isMissing?: boolean | undefined;
 }
 
 export interface CoveredPeriod {

@@ -35,6 +35,7 @@ test('tenants share a pod, in which each has its own location, key and retention
     {
       location: 's3://bucket-b',
       keyspaces: ['1ns-b-app'],
+      allowMissing: true,
       keyFile: '/mnt/targets/b/key',
       schedule: 'b',
       keep: 30,

@@ -97,6 +97,8 @@ function targetOf(backup: MatrixKVBackup): FollowTarget {
     name: targetNameOf(backup),
     location: locationArgument(location),
     keyspaces: [must(keyspace, 'A member of a pool has a keyspace')],
+    // Only the operator can tell a deleted keyspace from a lost one.
+    allowMissing: true,
     keyFile: encryptionKey && `${directory}/key`,
     schedule: backup.metadata.name,
     keep,

@@ -73,6 +73,30 @@ for (const [situation, report, expected] of STATES) {
   });
 }
 
+const GONE = { isMissing: true, lagMs: 0, problem: 'No such keyspace' };
+const MISSING: readonly (readonly [string, Report, isDeleted: boolean, conditions: string])[] = [
+  [
+    'does not exist yet',
+    { state: 'failing', problem: GONE.problem, isMissing: true },
+    true,
+    'KeyspaceNotFound True',
+  ],
+  ['was deleted', following(saved(TENANT, 9, GONE)), true, 'KeyspaceDeleted False'],
+  ['was lost', following(saved(TENANT, 9, GONE)), false, 'KeyspaceNotFound True'],
+];
+
+for (const [situation, report, lacksKeyspaceResource, expected] of MISSING) {
+  test(`a pooled backup whose keyspace ${situation} has ${expected}, and is not stalled`, () => {
+    const resource = backupOf('all', { ...CONTINUOUS, keyspace: 'team-a/app' });
+    const facts = { report, lacksKeyspaceResource, poolProcess: yes('Following', '') };
+    const plan = planContinuous(backupWorld(resource, 60, facts));
+    const [ready, stale, stalled] = ['Ready', 'Stale', 'Stalled'].map((type) =>
+      conditionOf(plan, type),
+    );
+    assert.deepEqual([`${ready?.reason} ${stale?.status}`, stalled], [expected, undefined]);
+  });
+}
+
 test('a lost keyspace is named, and the period is that of the others', () => {
   const status = statusWith(following(saved('a', 9), saved('lost', 2, READ_ONLY), saved('b', 8)));
   assert.equal(conditionOf({ status }, 'Ready')?.status, 'True');

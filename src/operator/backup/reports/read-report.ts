@@ -14,7 +14,11 @@ export type Report =
   /** Without `hasPeriods`, the pod's mkv reports only the lags. */
   | { readonly state: 'following'; readonly keyspaces: Keyspaces; readonly hasPeriods: boolean }
   | { readonly state: 'starting' }
-  | { readonly state: 'failing' | 'unreachable'; readonly problem: string };
+  | {
+      readonly state: 'failing' | 'unreachable';
+      readonly problem: string;
+      readonly isMissing?: boolean | undefined;
+    };
 
 type Keyspaces = readonly KeyspaceCoverage[];
 
@@ -54,9 +58,9 @@ export async function readReports(
 function reportsIn(text: string): (target: string) => Report {
   const { targets } = checked(parseObject(text), COVERAGE);
   return (target) => {
-    const { keyspaces, problem } = targets.find(({ name }) => name === target) ?? {};
+    const { keyspaces, problem, isMissing } = targets.find(({ name }) => name === target) ?? {};
     if (keyspaces !== undefined) return { state: 'following', keyspaces, hasPeriods: true };
-    return problem === undefined ? NOT_STARTED : { state: 'failing', problem };
+    return problem === undefined ? NOT_STARTED : { state: 'failing', problem, isMissing };
   };
 }
 

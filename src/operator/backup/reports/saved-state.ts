@@ -22,7 +22,13 @@ const FAILING_LAG_MS_MAX = 15_000;
 const NAMES_MAX = 10;
 const PROBLEM_LENGTH_MAX = 1_000;
 
+const NOT_FOUND = no('KeyspaceNotFound', 'the cluster does not have the keyspace');
+
 export function savedStateOf(report: Report): SavedState {
+  if (isKeyspaceMissing(report)) {
+    const period = report.state === 'following' ? commonPeriod(report.keyspaces) : undefined;
+    return { ...notSaving(NOT_FOUND), period };
+  }
   switch (report.state) {
     case 'starting':
       return notSaving(no('Starting', 'the pod has not reached the location and the cluster yet'));
@@ -39,7 +45,14 @@ export function savedStateOf(report: Report): SavedState {
   }
 }
 
-export function isBehind({ lagMs, period, problem }: KeyspaceCoverage): boolean {
+/** For the backup of one keyspace: whether the cluster lacks it. */
+export function isKeyspaceMissing(report: Report): boolean {
+  if (report.state === 'following') return report.keyspaces.some(({ isMissing }) => isMissing);
+  return report.state === 'failing' && report.isMissing === true;
+}
+
+export function isBehind({ lagMs, period, problem, isMissing }: KeyspaceCoverage): boolean {
+  if (isMissing) return true;
   if (problem === undefined) return lagMs > LAG_MS_MAX;
   return period === undefined || lagMs > FAILING_LAG_MS_MAX;
 }
