@@ -117,12 +117,15 @@ export function describeIncomplete({ job, name, missingKeyspaces = [] }: Success
 /** Returns mkv's exit code and JSON result, or undefined if mkv has not exited. */
 export function exitOf(
   pod: Pod,
-): { readonly code: number; readonly result: JsonObject } | undefined {
+):
+  | { readonly code: number; readonly result: JsonObject; readonly finishedAt: string | undefined }
+  | undefined {
   const terminated = stateOf(pod)?.terminated;
   return (
     terminated && {
       code: terminated.exitCode,
       result: parseObjectOrEmpty(terminated.message ?? ''),
+      finishedAt: terminated.finishedAt,
     }
   );
 }

@@ -119,6 +119,25 @@ test('damage stays until a verification succeeds, which deleting the Job starts'
   assert.equal(verdictOf(planAt(9, { ...ended(0, {}, 8), status })), 'True Intact');
 });
 
+/** mkv has exited, but a sidecar keeps the Job active. */
+function lingering(exitCode: number, result: object): Facts {
+  const terminated = { exitCode, message: JSON.stringify(result), finishedAt: at(5) };
+  return { job: JOB, pods: [mkvPodOf(JOB, { terminated })] };
+}
+
+test('a sidecar hides no verdict, and the deadline of its Job changes none', () => {
+  assert.equal(verdictOf(planAt(6, lingering(5, DAMAGE))), 'False Damaged');
+  assert.equal(verdictOf(planAt(6, lingering(3, {}))), 'False VerificationFailed');
+  const facts = { ...lingering(0, { verified: 3 }), spec: { verifyEvery: '168h' } };
+  const first = planAt(6, facts);
+  const { status } = first;
+  assert.deepEqual([verdictOf(first), first.deleteJobs], ['True Intact', []]);
+  assert.deepEqual(planAt(7, { ...facts, status, volumeWantedSince: NOW }).deleteJobs, [JOB]);
+  const late = planAt(DAY + 2, { ...facts, ...ended(5, {}, DAY + 1), pods: [], status });
+  assert.equal(verdictOf(late), 'True Intact');
+  assert.deepEqual(late.status.lastVerification, status.lastVerification);
+});
+
 test('a new destination is empty, and not damaged', () => {
   const facts = ended(5, DAMAGE);
   const spec = { destination: { persistentVolumeClaim: { claimName: 'new' } } };

@@ -12,7 +12,7 @@ import { specHashOf } from '../../objects/owned-object.ts';
 import { withTimes } from '../../status/conditions.ts';
 import { type Finding, no, unknown, yes } from '../../status/finding.ts';
 import { adopt, type BackupPlan, type BackupWorld, REQUEUE_BUSY_MS } from '../backup-world.ts';
-import { timeOf } from '../job-outcome.ts';
+import { holding, timeOf } from '../job-outcome.ts';
 import { LOCATION_ANNOTATION, verificationLabelsOf, verificationName } from '../names.ts';
 import {
   isContinuous,
@@ -93,7 +93,10 @@ function situationOf(
   const before = statusAtLocation(resource);
   const isCurrent = job?.metadata.annotations?.[LOCATION_ANNOTATION] === locationOf(resource);
   const pods = verification?.pods ?? [];
-  const outcome = job && isCurrent ? verificationOutcomeOf(job, { pods, now }) : undefined;
+  const outcome =
+    job && isCurrent
+      ? verificationOutcomeOf(job, { pods, last: before.lastVerification, now })
+      : undefined;
   const result = outcome?.state === 'finished' ? outcome.result : undefined;
   // The recorded result wins a tie, because the pod with its details may have been deleted.
   const isNewer = timeOf(result?.completedAt) > timeOf(before.lastVerification?.completedAt);
@@ -130,15 +133,16 @@ function pauseOf({ resource, cluster }: World, { status }: Plan): Finding | unde
 function isObsolete(job: Job, { world, pause, desired, outcome, dueAt }: Situation): boolean {
   const { resource, verification, now } = world;
   if (outcome === undefined) return true;
+  const isBlocking = now - (verification?.volumeWantedSince ?? now) >= BLOCKING_MS;
   if (outcome.state === 'finished') {
     const recordedAt = timeOf(resource.status?.lastVerification?.completedAt);
     const isRecorded = recordedAt >= timeOf(outcome.result.completedAt);
-    return desired !== undefined && isRecorded && now >= dueAt;
+    // A sidecar keeps the volume mounted after mkv has exited.
+    const hasEnded = holding(job, 'Complete') ?? holding(job, 'Failed');
+    return isRecorded && ((desired !== undefined && now >= dueAt) || (isBlocking && !hasEnded));
   }
   if (pause !== undefined) return true;
-  if (outcome.state === 'running') {
-    return now - (verification?.volumeWantedSince ?? now) >= BLOCKING_MS;
-  }
+  if (outcome.state === 'running') return isBlocking;
   if (desired === undefined) return false;
   return specHashOf(job) !== specHashOf(desired) || now - timeOf(outcome.time) >= RETRY_MS;
 }

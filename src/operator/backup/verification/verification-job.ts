@@ -5,7 +5,7 @@ import { isControlledBy } from '../../cluster/ownership.ts';
 import { count, HOUR_MS, list, text } from '../../cluster/spec-fields.ts';
 import { KINDS } from '../../kube/kube-client.ts';
 import type { Job, KubeObject, Pod } from '../../kube/objects.ts';
-import { causeOf, exitOf, holding, latest, missingPod } from '../job-outcome.ts';
+import { causeOf, exitOf, holding, latest, missingPod, timeOf } from '../job-outcome.ts';
 import { mkvPod } from '../mkv-pod.ts';
 import { LOCATION_ANNOTATION, verificationLabelsOf, verificationName } from '../names.ts';
 import { locationOf, readSharedBackupSpec, type Verification } from '../resources.ts';
@@ -48,17 +48,33 @@ export function verificationJob(input: WorkloadInput): KubeObject {
 
 export function verificationOutcomeOf(
   job: Job,
-  { pods: all, now }: { readonly pods: readonly Pod[]; readonly now: number },
+  {
+    pods: all,
+    last,
+    now,
+  }: {
+    readonly pods: readonly Pod[];
+    readonly last: Verification | undefined;
+    readonly now: number;
+  },
 ): VerificationOutcome {
   const pods = all.filter((pod) => isControlledBy(pod, job));
   const end = holding(job, 'Complete') ?? holding(job, 'FailureTarget') ?? holding(job, 'Failed');
-  const time = end?.lastTransitionTime ?? formatTime(now);
-  const { code, result = {} } = pods.map(exitOf).find((exit) => exit !== undefined) ?? {};
+  // The exit of mkv gives the verdict, because a sidecar keeps the Job active until its deadline.
+  const {
+    code,
+    result = {},
+    finishedAt,
+  } = pods.map(exitOf).find((exit) => exit !== undefined) ?? {};
+  const isRecorded = timeOf(last?.completedAt) > timeOf(job.metadata.creationTimestamp);
+  if (code === undefined && end && last && isRecorded) return { state: 'finished', result: last };
+  const endedAt = finishedAt ?? end?.lastTransitionTime;
+  const time = endedAt ?? formatTime(now);
   const error = text(result, 'error');
   // Node.js also exits with 1 after a crash, which leaves no result.
   const isDamaged =
     (count(result, 'damaged') ?? 0) > 0 || (code === NO_BACKUP_EXIT_CODE && !!error);
-  if (end?.type === 'Complete' || (end !== undefined && isDamaged)) {
+  if (end?.type === 'Complete' || (endedAt !== undefined && (code === 0 || isDamaged))) {
     const [backups, keyspaces] = [count(result, 'verified'), count(result, 'keyspaces')];
     const damagedKeyspaces = list(result, 'damagedKeyspaces').map(String);
     return {
@@ -72,8 +88,8 @@ export function verificationOutcomeOf(
       },
     };
   }
-  // The Job has not counted the pod's exit yet.
-  if (end === undefined && code !== undefined) return { state: 'running' };
+  // Without a time, the exit counts only when the Job has ended.
+  if ((end ?? finishedAt) === undefined && code !== undefined) return { state: 'running' };
   const cause = latest(pods.map((pod) => causeOf(pod, now))) ?? missingPod(job, { pods, now });
   if (end !== undefined) {
     return { state: 'failed', message: cause?.message ?? end.message ?? 'the Job failed', time };
