@@ -616,6 +616,10 @@ function planAfter(pod: Pod, { spec = {}, began = 0 }: { spec?: object; began?: 
 const failedWith = (exitCode: number, code?: string): Pod =>
   exited(exitCode, { error: 'No', code });
 const UNCOVERED = failedWith(1, 'NOT_FOUND');
+const EXPIRED = {
+  code: 'STORAGE_DENIED',
+  error: 'the session token was rejected (ExpiredToken: The provided token has expired.)',
+};
 const RECENT = { at: at(-0.1) };
 const ATTEMPTS: readonly (readonly [
   string,
@@ -628,6 +632,8 @@ const ATTEMPTS: readonly (readonly [
   ['an impossible date', 'fails', exited(2)],
   ['a corrupt backup', 'fails', failedWith(5, 'BACKUP_CORRUPT')],
   ['wrong S3 credentials', 'fails', failedWith(8, 'STORAGE_DENIED')],
+  ['an expired session token', 'retries', exited(8, EXPIRED)],
+  ['a replacement above the quota', 'fails', failedWith(5, 'PRECONDITION_FAILED')],
   ['a keyspace that exists', 'fails', failedWith(1, 'PRECONDITION_FAILED'), { spec: RECENT }],
   ['an old time that is not covered', 'fails', UNCOVERED, { spec: { at: at(-5) } }],
   ['a recent time that is not covered yet', 'retries', UNCOVERED, { spec: RECENT, began: 1.1 }],

@@ -10,7 +10,7 @@ import { part, text } from '../cluster/spec-fields.ts';
 import type { Job, Pod } from '../kube/objects.ts';
 import type { BackupWorld, ObjectPatch } from './backup-world.ts';
 import { exitOf, timeOf } from './job-outcome.ts';
-import type { MatrixKVRestore } from './resources.ts';
+import { keyspaceNameOf, type MatrixKVRestore } from './resources.ts';
 
 type World = BackupWorld<MatrixKVRestore>;
 
@@ -22,6 +22,8 @@ const PERMANENT_CODES: ReadonlySet<unknown> = new Set([
   'STORAGE_DENIED',
   'UNSUPPORTED',
 ]);
+/** The error codes of S3 for a token that the next pod may find renewed in its Secret. */
+const EXPIRED_TOKEN = /\b(ExpiredToken|TokenRefreshRequired)\b/;
 /** Holds a rejected `at`, because neither the status nor the time of a field is permanent. */
 const REJECTED_ANNOTATION = 'matrixkv.io/rejected-at';
 /** Kubernetes truncates its times to seconds, and the user's clock may be slightly ahead. */
@@ -60,6 +62,9 @@ export function hasFailedPermanently(job: Job, world: World): boolean {
   const exit = pod && exitOf(pod);
   if (exit === undefined || pod === undefined) return false;
   const { code: errorCode = 'NOT_FOUND', error } = exit.result;
+  if (errorCode === 'STORAGE_DENIED' && EXPIRED_TOKEN.test(String(error))) return false;
+  // Its exit code differs once mkv has written something, as for a replacement above the quota.
+  if (errorCode === 'PRECONDITION_FAILED' && keyspaceNameOf(world.resource)) return true;
   if (exit.code === EXIT_CODES.usage || PERMANENT_CODES.has(errorCode)) return true;
   // Node.js also exits with 1 when it crashes.
   if (exit.code !== EXIT_CODES.notFound || error === undefined) return false;
