@@ -256,6 +256,13 @@ test('a damaged backup covers only the keyspaces that are known to be intact', (
   );
 });
 
+test('damage no longer counts once verification is off, because nothing could clear it', () => {
+  const lastVerification = { completedAt: at(50), damage: 'Corrupt' };
+  const backup = backupOf('all', { ...CONTINUOUS, verifyEvery: '0s' }, { lastVerification });
+  const coverage = coverageOf([backup], { report: following(saved(TENANT, 59)) });
+  assert.equal(coverage?.finding.reason, 'ContinuousBackup');
+});
+
 test('several backups add up to one period', () => {
   const monthly = scheduleOf([-900, 20], {}, { keyspace: 'team-a/app' });
   const coverage = coverageOf([monthly, FOLLOWER], { report: following(saved(TENANT, 59)) });

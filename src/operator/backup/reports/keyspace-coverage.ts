@@ -16,6 +16,7 @@ import {
   keyspaceNameOf,
   type MatrixKVBackup,
   readContinuousSpec,
+  verifyEveryMsOf,
 } from '../resources.ts';
 import type { Report } from './read-report.ts';
 import { isBehind } from './saved-state.ts';
@@ -125,9 +126,9 @@ function existsSince(keyspace: MatrixKVKeyspace): number {
   );
 }
 
-function isDamaged({ status }: MatrixKVBackup, name: string): boolean {
-  const { damage, damagedKeyspaces: names = [] } = status?.lastVerification ?? {};
-  if (damage === undefined) return false;
+function isDamaged(backup: MatrixKVBackup, name: string): boolean {
+  const { damage, damagedKeyspaces: names = [] } = backup.status?.lastVerification ?? {};
+  if (damage === undefined || verifyEveryMsOf(backup) === 0) return false;
   return names.includes(name) || names.length === 0 || names.length >= LISTED_MAX;
 }
 
