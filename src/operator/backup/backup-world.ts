@@ -60,7 +60,7 @@ export interface VerificationWorld {
   readonly pods: readonly Pod[];
   /** The number of verifications that run in the namespace. */
   readonly running: number;
-  /** Since when the pod of a backup or a restore that mounts the same PVC is pending. */
+  /** Since when the pod of a backup or a restore may be waiting for the same PVC. */
   readonly volumeWantedSince: number | undefined;
   /** Why the API server rejected the Job. */
   readonly obstacle?: string;

@@ -18,6 +18,9 @@ import { type MatrixKVBackup, readSharedBackupSpec } from '../resources.ts';
 /** A Job whose pod has not started by then no longer holds up those of other backups. */
 const START_MS = 120_000;
 
+/** By then a verification has given way, and Kubernetes has moved the volume. */
+const ATTACH_MS = 600_000;
+
 interface Sources {
   readonly kube: KubeClient;
   /** The objects of all backups and restores, from the informer caches. */
@@ -39,7 +42,10 @@ export async function observeVerification(
   const volume = volumeLabelsOf(readSharedBackupSpec(resource).location);
   const waiting = nearby(KINDS.pod).filter(
     (pod: Pod) =>
-      volume && hasLabels(pod, volume) && !isVerification(pod) && pod.status?.phase === 'Pending',
+      volume &&
+      hasLabels(pod, volume) &&
+      !isVerification(pod) &&
+      mayWaitForVolume(pod, { own: pods?.items ?? [], now }),
   );
   const times = waiting.map(({ metadata }) => timeOf(metadata.creationTimestamp));
   return {
@@ -48,6 +54,17 @@ export async function observeVerification(
     running: running.length,
     volumeWantedSince: times.length > 0 ? Math.min(...times) : undefined,
   };
+}
+
+/** Kubernetes tells only in events what a pod waits for, so this rules out the other causes. */
+export function mayWaitForVolume(
+  { metadata, spec, status }: Pod,
+  { own, now }: { readonly own: readonly Pod[]; readonly now: number },
+): boolean {
+  if (status?.phase !== 'Pending') return false;
+  const hasMounted = status.containerStatuses?.some(({ state }) => state?.waiting?.message);
+  const isBeside = own.some((pod) => spec?.nodeName && pod.spec?.nodeName === spec.nodeName);
+  return !hasMounted && !isBeside && now - timeOf(metadata.creationTimestamp) < ATTACH_MS;
 }
 
 function isVerification({ metadata }: KubeObject): boolean {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '../../../lib/kernel/assert.ts';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
-import type { Job } from '../../kube/objects.ts';
+import type { Job, Pod } from '../../kube/objects.ts';
 import { conditionOf } from '../../model/world.ts';
 import { at, backupOf, backupWorld, mkvPodOf, VOLUME } from '../../testing/backup-worlds.ts';
 import { clusterOf, MINUTE, NOW } from '../../testing/test-world.ts';
@@ -10,6 +10,7 @@ import { backupGaugesOf } from '../backup-gauges.ts';
 import type { BackupPlan, VerificationWorld } from '../backup-world.ts';
 import { planBackup } from '../plan-backup.ts';
 import type { BackupStatus, MatrixKVBackup } from '../resources.ts';
+import { mayWaitForVolume } from './observe-verification.ts';
 import { withVerification } from './plan-verification.ts';
 
 type Plan = BackupPlan<MatrixKVBackup>;
@@ -163,4 +164,18 @@ test('a verification joins the pods of its volume, and gives way to one that wai
   const running = { job: JOB, pods: [mkvPodOf(JOB, { running: {} })] };
   const facts = { ...running, volumeWantedSince: NOW + 3 * MINUTE };
   assert.deepEqual([planAt(3.5, facts).deleteJobs, planAt(4, facts).deleteJobs], [[], [JOB]]);
+});
+
+test('a pod that waits for something else than the volume holds up no verification', () => {
+  const pending = (waiting: { reason: string; message?: string }, nodeName = 'other'): Pod => {
+    const pod = mkvPodOf(JOB, { waiting });
+    return { ...pod, spec: { nodeName }, status: { ...pod.status, phase: 'Pending' } };
+  };
+  const own = [{ ...mkvPodOf(JOB, { running: {} }), spec: { nodeName: 'here' } }];
+  const waits = (pod: Pod, minutes = 3): boolean =>
+    mayWaitForVolume(pod, { own, now: NOW + minutes * MINUTE });
+  assert.equal(waits(pending({ reason: 'ContainerCreating' })), true);
+  assert.equal(waits(pending({ reason: 'ContainerCreating' }), 11), false);
+  assert.equal(waits(pending({ reason: 'ContainerCreating' }, 'here')), false);
+  assert.equal(waits(pending({ reason: 'CreateContainerConfigError', message: 'no s3' })), false);
 });
