@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type FollowTarget, S3_TARGET, TARGET } from '../../lib/api/follow-targets.ts';
+import { CREDENTIALS, type FollowTarget, S3_TARGET, TARGET } from '../../lib/api/follow-targets.ts';
 import { isScheduleName } from '../../lib/backup/format/manifest-owner.ts';
 import { ignoring, messageOf } from '../../lib/kernel/error-text.ts';
 import { parseObject } from '../../lib/kernel/json-reader.ts';
@@ -15,8 +15,6 @@ export interface ParsedTarget extends FollowTarget {
   readonly fullEveryMs: number | undefined;
   readonly bytesPerSecondMax: number | undefined;
 }
-
-const CREDENTIALS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'];
 
 export async function readTargets(path: string): Promise<readonly ParsedTarget[]> {
   try {

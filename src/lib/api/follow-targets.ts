@@ -13,11 +13,14 @@ import { type JsonOf, listOf, objectOf, optional } from '../kernel/json-shape.ts
 
 export const COVERAGE_PATH = '/coverage';
 
+/** The last one is optional. */
+export const CREDENTIALS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'];
+
 export const S3_TARGET = {
   endpoint: optional(stringIn),
   region: optional(stringIn),
   caBundle: optional(stringIn),
-  /** Has the files AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. */
+  /** Has a file for each of `CREDENTIALS`. */
   credentialsDirectory: optional(stringIn),
 };
 

@@ -22,7 +22,7 @@ type Cause = Omit<Failure, 'job'>;
 export const INCOMPLETE_EXIT_CODE = 11;
 
 /** How long a pod may wait for its image, a volume or a new Node before that is a failure. */
-const START_MS = 120_000;
+export const START_MS = 120_000;
 const MESSAGE_LENGTH_MAX = 2_000;
 
 export function outcomeOf(job: Job, world: BackupWorld): JobOutcome {

@@ -1,6 +1,7 @@
 // Builds the template of a pod that runs one mkv command against a cluster and a backup location.
 // It meets the restricted Pod Security Standard, and runs no shell.
 
+import { CREDENTIALS } from '../../lib/api/follow-targets.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { CLIENT_PORT, FOLLOWER_PORT, LABELS } from '../cluster/names.ts';
@@ -15,7 +16,6 @@ import { withVolumeAffinity } from './volume-affinity.ts';
 
 export const MKV_CONTAINER = 'mkv';
 export const MOUNTS = '/mnt';
-export const CREDENTIALS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'];
 
 export interface MkvPodInput {
   readonly spec: CommonSpec;

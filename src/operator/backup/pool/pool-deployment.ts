@@ -2,7 +2,7 @@
 // its own location, credentials and key. All their Secrets are optional volumes, because a missing
 // one would keep the pod from starting; mkv reports it for that backup alone.
 
-import type { FollowTarget } from '../../../lib/api/follow-targets.ts';
+import { CREDENTIALS, type FollowTarget } from '../../../lib/api/follow-targets.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../../cluster/custom-resource.ts';
@@ -12,7 +12,7 @@ import { TLS_KEYS } from '../../cluster/tls-names.ts';
 import { KINDS } from '../../kube/kube-client.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { hashOf } from '../../objects/hash.ts';
-import { CREDENTIALS, locationArgument, MOUNTS, mkvPod } from '../mkv-pod.ts';
+import { locationArgument, MOUNTS, mkvPod } from '../mkv-pod.ts';
 import { poolLabelsOf } from '../names.ts';
 import {
   type ContinuousSpec,

@@ -5,7 +5,7 @@ import { hasLabels } from '../../cluster/ownership.ts';
 import { KINDS, type Kind, type KubeClient } from '../../kube/kube-client.ts';
 import type { Job, KubeObject, Pod } from '../../kube/objects.ts';
 import type { VerificationWorld } from '../backup-world.ts';
-import { timeOf } from '../job-outcome.ts';
+import { START_MS, timeOf } from '../job-outcome.ts';
 import {
   selectorFor,
   VERIFICATION,
@@ -14,9 +14,6 @@ import {
   volumeLabelsOf,
 } from '../names.ts';
 import { type MatrixKVBackup, readSharedBackupSpec } from '../resources.ts';
-
-/** A Job whose pod has not started by then no longer holds up those of other backups. */
-const START_MS = 120_000;
 
 /** By then a verification has given way, and Kubernetes has moved the volume. */
 const ATTACH_MS = 600_000;
@@ -71,6 +68,7 @@ function isVerification({ metadata }: KubeObject): boolean {
   return metadata.labels?.[LABELS.component] === VERIFICATION;
 }
 
+/** A Job whose pod does not start in time no longer holds up those of other backups. */
 function isRunning({ metadata, status = {} }: Job, now: number): boolean {
   if (status.succeeded || status.failed) return false;
   return (status.ready ?? 0) > 0 || now - timeOf(metadata.creationTimestamp) < START_MS;
