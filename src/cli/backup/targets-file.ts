@@ -8,6 +8,7 @@ import { ignoring, messageOf } from '../../lib/kernel/error-text.ts';
 import { parseObject } from '../../lib/kernel/json-reader.ts';
 import { checked, listOf } from '../../lib/kernel/json-shape.ts';
 import { usageError } from '../exit-codes.ts';
+import { textOf } from '../file-text.ts';
 import type { Environment } from '../output/terminal.ts';
 import { parseInterval, parseRate } from './storage-options.ts';
 
@@ -18,7 +19,7 @@ export interface ParsedTarget extends FollowTarget {
 
 export async function readTargets(path: string): Promise<readonly ParsedTarget[]> {
   try {
-    const json = parseObject(await readFile(path, 'utf8'));
+    const json = parseObject(textOf(await readFile(path)));
     const { targets } = checked(json, { targets: listOf(TARGET) });
     const names = new Set(targets.map(({ name }) => name));
     if (names.size === 0) throw new Error('It has no target');

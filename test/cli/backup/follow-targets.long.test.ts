@@ -18,7 +18,7 @@ test('each target has its own location and key, and a broken one stops no other'
   t.after(() => Promise.all([node.close(), removeDirectory(directory)]));
   const path = (name: string): string => join(directory, name);
   const writeTargets = (...targets: object[]): Promise<void> =>
-    writeFile(path('targets'), JSON.stringify({ targets }));
+    writeFile(path('targets'), `\uFEFF${JSON.stringify({ targets })}\r\n`);
   const command = ['backup', 'follow', '--targets', path('targets')];
   const plain = { name: 'plain', location: path('plain'), keyspaces: ['a'] };
   await Promise.all(['a', 'b'].map((name) => node.ok(['keyspace', 'create', name])));

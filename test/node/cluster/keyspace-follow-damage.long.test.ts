@@ -101,3 +101,27 @@ test('a timeline is intact although its follower failed after the first segment'
   await follower.stop();
   assert.deepEqual(await world.damage(), []);
 });
+
+test('the damage of one keyspace stops no other, and a cluster before it has begun', async (t) => {
+  const world = await startFollowed(t);
+  const { follow, write, restored, objects, store, cluster } = world;
+  await world.backUp();
+  const follower = await follow({ only: undefined });
+  await world.create('other');
+  await cluster.run(SAVED_MS);
+  await write('damaged', 'other');
+  await write('intact');
+  await cluster.run(2 * SAVED_MS);
+  await follower.stop();
+  const junk = { bytes: Buffer.from('junk'), modifiedAt: 0 };
+  for (const name of objects(/^changes\/other\/.*\/\d/)
+    .sort()
+    .slice(0, -1))
+    store.objects.set(name, junk);
+  const empty = await startBackups({ store, wallTime: TIME + DAY_MS }, { awaitsRestore: true });
+  await assert.rejects(empty.restore(), { reason: 'corrupt' });
+  assert.equal(await empty.state(), 'empty');
+
+  store.objects.set(`backups/${(await world.backups()).at(-1)?.name}.json`, junk);
+  assert.equal(await restored(), 'key=intact');
+});

@@ -106,7 +106,10 @@ test('a rollback of the volumes starts a new timeline, even if the revisions pas
 
   assert.equal(await restored({ moment: 'latest' }), 'a=1,b=1,c=1,shared=1');
   assert.equal(await restored({ moment: before }), 'shared=1,undone=1');
-  assert.equal(await restored({ moment: { revision } }), 'shared=1,undone=1');
+  await assert.rejects(restored({ moment: { revision } }), { text: /undone by a rollback/ });
+  const name = (await world.backups())[0]?.name;
+  assert.equal(await restored({ moment: { revision }, name }), 'shared=1,undone=1');
+  assert.equal(await restored({ moment: { revision: revision - 1 } }), 'shared=1');
   assert.deepEqual((await cluster.settle(verifyLocation(world.context))).failed, []);
 });
 
@@ -233,6 +236,22 @@ test('a wrong time at a restart does not extend the earlier period', async (t) =
   await assert.rejects(restored({ moment: unlabelled }), { text: /do not cover/ });
   assert.equal(await restored({ moment: later }), 'key=later');
 });
+
+for (const wrongMs of [-20_000, -DAY_MS]) {
+  test(`a start at which the storage contradicts both clocks labels nothing: ${wrongMs}`, async (t) => {
+    const { follow, write, restored, backups, cluster, skew, now } = await startFollowed(t);
+    await (await follow()).stop();
+    await cluster.run(20_000);
+    const moment = { at: now() - 15_000 };
+    Object.assign(skew, { node: wrongMs, follower: wrongMs });
+    const follower = await follow();
+    await write('later');
+    await cluster.run(wrongMs === -DAY_MS ? 40_000 : SAVED_MS);
+    await follower.stop();
+    await assert.rejects(restored({ moment }), { text: /do not cover/ });
+    assert.deepEqual([await restored(), (await backups()).length], ['key=later', 1]);
+  });
+}
 
 test('a restore to a time resumes, although a later backup has the same revision', async (t) => {
   const world = await startFollowed(t);

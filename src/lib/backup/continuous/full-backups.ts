@@ -116,6 +116,7 @@ export class FullBackups {
         const { head, mark, ...timeline } = await request.start();
         const continuous = {
           ...timeline,
+          ...(timeline.savedRevision === undefined && { epochs: head.epochs }),
           epoch: must(epochAt(head.epochs, head.revision), 'A revision must have an epoch'),
           configTag: mark.configTag,
           followedMs: options.followedTime.now(),

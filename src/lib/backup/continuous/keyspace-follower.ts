@@ -217,7 +217,8 @@ export class KeyspaceFollower {
     if (this.#tasks.mark.failure || head?.historyId !== timeline.historyId) return false;
     if (!isContinuedBy(end, head)) return this.#leave(timeline, 'the cluster was rolled back');
     const lastAt = Math.max(end.mark.at, ...bases.map(({ at }) => at));
-    if (lastAt > this.#context.steadyClock.now() + MARK_DISTANCE_MS_MAX) {
+    const { steadyClock } = this.#context;
+    if (steadyClock.isSet && lastAt > steadyClock.now() + MARK_DISTANCE_MS_MAX) {
       return this.#leave(timeline, `the time went back from ${formatTime(lastAt)}`);
     }
     const writer = new SegmentWriter(this.#context, { timeline, saved: end, epochs: head.epochs });
@@ -254,7 +255,8 @@ export class KeyspaceFollower {
 
   #cover(until: number): void {
     const { clock, steadyClock } = this.#context;
-    this.#coveredUntil = clock.now() - Math.max(0, steadyClock.now() - until);
+    if (steadyClock.isSet)
+      this.#coveredUntil = clock.now() - Math.max(0, steadyClock.now() - until);
   }
 
   #leave({ timelineId }: Timeline, reason: string): false {

@@ -2,17 +2,20 @@
 //
 // It runs on the monotonic clock, and stays with whichever is closer to it: the wall clock of the
 // node, or that of this process. If both have left it, the storage's clock decides. It follows a
-// step only once that has lasted, and labels nothing meanwhile.
+// step only once that has lasted, and labels nothing meanwhile. The same holds for a start at which
+// the storage contradicts the other two, which may be one and the same clock.
 
 import { formatTime } from '../../kernel/clock.ts';
 import { formatDuration } from '../../kernel/quantity.ts';
 import { type BackupContext, notify } from '../context.ts';
+import { CLOCK_SKEW_MS_MAX } from '../create/snapshot-time.ts';
 import { LocationLock } from '../location/lock.ts';
 
 /** Clocks agree if they differ by less. */
 const TOLERANCE_MS = 1000;
 /** S3 tells the time in whole seconds, and late. */
 const STORAGE_TOLERANCE_MS = 2000;
+const STORAGE_SKEW_MS_MAX = 5000;
 const STORAGE_READING_MS = 10_000;
 const SETTLING_MS = 30_000;
 /** The end of a slower call says too little about when the node has read the revision. */
@@ -32,10 +35,17 @@ export class SteadyClock {
   readonly #context: BackupContext;
   #offset: number | undefined;
   #doubt: { readonly since: number; readonly offset: number } | undefined;
-  #storage: { readonly askedAt: number; readonly offset: Promise<number> } | undefined;
+  #storage:
+    | { readonly askedAt: number; readonly own: number; readonly offset: Promise<number> }
+    | undefined;
 
   constructor(context: BackupContext) {
     this.#context = context;
+  }
+
+  /** Until then, `now` is only this machine's time. */
+  get isSet(): boolean {
+    return this.#offset !== undefined;
   }
 
   /** Milliseconds since 1970. */
@@ -57,22 +67,26 @@ export class SteadyClock {
   async #trustedOffset({ node, own }: Record<'node' | 'own', number>): Promise<number | undefined> {
     const nearestTo = (offset: number): number =>
       Math.abs(node - offset) <= Math.abs(own - offset) ? node : own;
-    const steady = this.#offset ?? node;
-    const witness = this.#offset === undefined ? own : nearestTo(steady);
-    if (Math.abs(witness - steady) <= TOLERANCE_MS) return this.#adopt(witness);
-    const before = { offset: this.#offset, steps: this.steps };
-    const storage = await this.#storageOffset();
-    // Another follower may have decided meanwhile, which outdates this reading.
-    if (this.steps !== before.steps) return undefined;
-    if (before.offset !== undefined) {
-      const margin = Math.abs(storage - witness) - Math.abs(storage - steady);
-      if (margin > STORAGE_TOLERANCE_MS) return steady;
-      if (!this.#hasLasted(own)) return undefined;
+    const [steady, steps] = [this.#offset, this.steps];
+    if (steady !== undefined && Math.abs(nearestTo(steady) - steady) <= TOLERANCE_MS) {
+      return this.#adopt(nearestTo(steady));
     }
+    const storage = await this.#storageOffset(own);
+    // Another follower may have decided meanwhile, which outdates this reading.
+    if (this.steps !== steps) return undefined;
     const offset = nearestTo(storage);
+    const skewMs = Math.abs(storage - offset);
+    if (steady !== undefined && skewMs - Math.abs(storage - steady) > STORAGE_TOLERANCE_MS) {
+      return steady;
+    }
+    const isConfirmed = steady === undefined && skewMs <= STORAGE_SKEW_MS_MAX;
+    if (isConfirmed && Math.abs(node - own) <= TOLERANCE_MS) return this.#adopt(own);
+    if (!isConfirmed && (!this.#hasLasted(own) || skewMs > CLOCK_SKEW_MS_MAX)) return undefined;
     const now = this.#context.clock.now();
-    const [nodeTime, ownTime] = [formatTime(now + node), formatTime(now + own)];
-    const text = `The time is ${formatTime(now + offset)} from now on. The node's clock says ${nodeTime}, and this machine's ${ownTime}`;
+    const [nodeTime, ownTime, storageTime] = [node, own, storage].map((one) =>
+      formatTime(now + one),
+    );
+    const text = `The time is ${formatTime(now + offset)} from now on. The node's clock says ${nodeTime}, this machine's ${ownTime}, and the storage's ${storageTime}`;
     notify(this.#context, text);
     this.steps += 1;
     return this.#adopt(offset);
@@ -88,17 +102,24 @@ export class SteadyClock {
     const now = this.#context.clock.now();
     if (this.#doubt === undefined || Math.abs(offset - this.#doubt.offset) > TOLERANCE_MS) {
       this.#doubt = { since: now, offset };
-      const text = `The clocks have stepped. Changes are saved without a time until they are right again, or for ${formatDuration(SETTLING_MS)}`;
+      const text = `The clocks of the node, this machine and the storage have stepped or disagree. Changes are saved without a time until they agree, or have stayed within ${formatDuration(CLOCK_SKEW_MS_MAX)} of each other for ${formatDuration(SETTLING_MS)}`;
       notify(this.#context, text);
     }
     return now - this.#doubt.since >= SETTLING_MS;
   }
 
-  #storageOffset(): Promise<number> {
+  /** Asks again after a step of this machine's clock, which a directory shares. */
+  #storageOffset(own: number): Promise<number> {
     const askedAt = this.#context.clock.now();
-    if (this.#storage === undefined || askedAt - this.#storage.askedAt > STORAGE_READING_MS) {
-      this.#storage = { askedAt, offset: askStorage(this.#context) };
+    const known = this.#storage;
+    if (
+      known &&
+      askedAt - known.askedAt <= STORAGE_READING_MS &&
+      Math.abs(own - known.own) <= TOLERANCE_MS
+    ) {
+      return known.offset;
     }
+    this.#storage = { askedAt, own, offset: askStorage(this.#context) };
     return this.#storage.offset;
   }
 }

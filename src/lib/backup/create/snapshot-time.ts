@@ -8,7 +8,7 @@ import type { BackupSummary } from '../format/manifest.ts';
 import { manifestObject } from '../format/object-names.ts';
 
 /** Amazon S3 allows its clients the same clock skew. */
-const CLOCK_SKEW_MS_MAX = 15 * 60_000;
+export const CLOCK_SKEW_MS_MAX = 15 * 60_000;
 
 export interface KnownTimes {
   readonly location: string;

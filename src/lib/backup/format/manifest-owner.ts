@@ -1,5 +1,6 @@
 // The fields of a manifest's header that say who took the backup. They decide who may prune it.
 
+import type { Epoch } from '../../api/keyspace/change-service.ts';
 import {
   type JsonObject,
   numberIn,
@@ -30,6 +31,8 @@ export interface Continuity {
   readonly fullEveryMs: number;
   /** The timeline's segments had reached this revision. Absent in its first backup. */
   readonly savedRevision?: number | undefined;
+  /** In the timeline's first backup, the keyspace's epochs. They show what a rollback undid. */
+  readonly epochs?: readonly Epoch[] | undefined;
 }
 
 /** Names a schedule after its retention, in which two schedules of a location usually differ. */
@@ -73,6 +76,12 @@ function readContinuity(header: JsonObject): Continuity {
     configTag: idIn(json, 'configTag'),
     followedMs: numberIn(json, 'followedMs'),
     fullEveryMs: numberIn(json, 'fullEveryMs'),
+    ...('epochs' in json && {
+      epochs: objectsIn(json, 'epochs').map((one) => ({
+        id: idIn(one, 'id'),
+        revision: numberIn(one, 'revision'),
+      })),
+    }),
     ...('savedRevision' in json && { savedRevision: numberIn(json, 'savedRevision') }),
   };
 }

@@ -3,7 +3,7 @@
 import type { ChangePosition } from '../../api/keyspace/change-service.ts';
 import { assert } from '../../kernel/assert.ts';
 import { toHex } from '../../kernel/bytes.ts';
-import { formatTime } from '../../kernel/clock.ts';
+import { formatTime, parseTime } from '../../kernel/clock.ts';
 import { generateBytes, type Random } from '../../kernel/random.ts';
 
 export const MANIFESTS = 'backups/';
@@ -63,6 +63,14 @@ const TEMPORARY_SUFFIX = /\.tmp-[0-9a-f]{16}$/;
 /** Names sort by time. The random part separates backups of the same millisecond. */
 export function newBackupName(takenAt: number, random: Random): string {
   return `${formatTime(takenAt).replaceAll(/[-:]/g, '')}-${toHex(generateBytes(random, 4))}`;
+}
+
+/** A name with an impossible date counts as the newest. */
+export function timeOfBackup(name: string): number {
+  const time = parseTime(
+    name.replace(/^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(.+Z)-.+$/, '$1-$2-$3:$4:$5'),
+  );
+  return time ?? Number.POSITIVE_INFINITY;
 }
 
 export function isBackupName(text: string): boolean {

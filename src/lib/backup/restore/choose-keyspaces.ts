@@ -8,6 +8,7 @@ import { type BackupContext, notify } from '../context.ts';
 import type { Manifest } from '../format/manifest.ts';
 import { type BackupList, listBackups } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
+import { readSegments } from '../location/segments.ts';
 import { findDeletion, listFollowedKeyspaces } from '../location/timelines.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
@@ -50,12 +51,14 @@ export async function chooseKeyspaces(
       if (found === undefined) return;
       const manifest =
         found.name === summary.name ? job.manifest : await readManifest(job, found.name);
+      // A restore that has begun cannot choose again, so damage must show now.
+      if (!isResumed) for await (const _ of readSegments(job, found.moment?.segments ?? []));
       imports.push(await importAt(job, { manifest, keyspace, moment: found.moment }));
     },
   ).catch((error: unknown) => {
     if (!(error instanceof BackupError || hasCode(error, 'INVALID_ARGUMENT'))) throw error;
     const { code, text } = MatrixError.from(error);
-    const advice = `${text}. To restore the cluster without the later changes of its keyspaces, pass only --backup ${summary.name}`;
+    const advice = `${text}. Restore the cluster with only --backup ${summary.name}, and then update each keyspace with --keyspace NAME --replace`;
     throw error instanceof BackupError
       ? new BackupError(advice, error)
       : new MatrixError(code, advice);
@@ -96,7 +99,7 @@ async function findNewer(
       throw error;
     },
   );
-  if (latest === undefined)
+  if (latest?.at === undefined)
     await checkNothingLater(job, { keyspace, listing, after: summary.takenAt });
   if (latest?.at === undefined) return undefined;
   if (!existed) {

@@ -2,11 +2,14 @@
 
 import { counted } from '../../kernel/quantity.ts';
 import { type BackupContext, notify } from '../context.ts';
+import { basesOf } from '../format/base.ts';
 import type { BackupSummary, Manifest } from '../format/manifest.ts';
 import { defaultScheduleOf, isUnnamed } from '../format/manifest-owner.ts';
 import { chosenKeyspaces } from '../format/manifest-scope.ts';
+import { timelinePrefix } from '../format/object-names.ts';
 import { listBackups } from '../list-backups.ts';
 import { isIntact, listChunks } from '../location/chunks.ts';
+import { listTimelines } from '../location/timelines.ts';
 import { InstanceGroups } from './cluster-instances.ts';
 import { LastCopies } from './last-copies.ts';
 import { findExpired, seriesIn } from './window.ts';
@@ -28,8 +31,12 @@ export async function keepNewest(
 ): Promise<{ isObsolete(manifest: Manifest): boolean; finish(): void }> {
   const { keep, schedule, created } = options;
   const unnamed = defaultScheduleOf(keep);
-  // A backup that no schedule has taken counts for one without a name.
-  const ownerOf = (backup: BackupSummary): string | undefined => backup.schedule ?? unnamed;
+  const timelines = new Set((created ? await listTimelines(options) : []).map(timelinePrefix));
+  // A backup that no schedule has taken counts for one without a name, unless changes continue it.
+  const ownerOf = (backup: BackupSummary): string | undefined => {
+    const isContinued = basesOf([backup]).some((base) => timelines.has(timelinePrefix(base)));
+    return backup.schedule ?? (isContinued ? undefined : unnamed);
+  };
   const isOwn = (backup: BackupSummary): boolean => {
     if (schedule !== undefined) return ownerOf(backup) === schedule;
     // The window of a follower with --keep is its own business, unless the user names it.
@@ -95,9 +102,11 @@ export function noteOtherSchedules(
   backups: readonly BackupSummary[],
 ): void {
   if (backups.length === 0) return;
-  const names = [...new Set(backups.map(({ schedule }) => schedule ?? 'none'))].join(', ');
+  const names = [
+    ...new Set(backups.map(({ schedule }) => schedule ?? 'unnamed, as in 0.2.0')),
+  ].join(', ');
   notify(
     context,
-    `Keeping ${counted(backups.length, 'backup')} of other schedules (${names}): ${DELETE_ADVICE}`,
+    `Keeping ${counted(backups.length, 'backup')} that other schedules have taken (${names}). If those have ended, nothing prunes them: ${DELETE_ADVICE}`,
   );
 }

@@ -2,13 +2,13 @@
 // renamed, and then the directory is synced.
 
 import { constants } from 'node:fs';
-import { chmod, mkdir, open, readdir, rename, rm, stat, unlink } from 'node:fs/promises';
+import { chmod, mkdir, open, readdir, rename, rm, rmdir, stat, unlink } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { ignoring, systemCodeOf } from '../../kernel/error-text.ts';
 import { type ErrorCode, invalid, MatrixError } from '../../kernel/errors.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { ObjectStore, StoredObject } from '../api/object-store.ts';
-import { newTemporaryObject } from '../format/object-names.ts';
+import { CHANGES, newTemporaryObject } from '../format/object-names.ts';
 import { throwIfCancelled } from '../tasks/cancellation.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 
@@ -58,6 +58,8 @@ export class DirectoryStore implements ObjectStore {
       await rm(temporary, { force: true }).catch(() => {
         // A prune deletes the leftover temporary file later.
       });
+      // A prune may have removed a folder.
+      this.#directories.clear();
       throw translate(error, `write ${path}`);
     }
   }
@@ -140,6 +142,15 @@ export class DirectoryStore implements ObjectStore {
         { items: changed, tasksMax: CALLS_MAX, signal: undefined },
         (path) => syncDirectory(path).catch(failing(`delete from ${path}`)),
       );
+    }
+    // The folders of a timeline would keep the name of an erased keyspace.
+    for (const path of changed) {
+      if (dirname(dirname(path)) !== join(this.location, CHANGES.slice(0, -1))) continue;
+      for (const folder of [path, dirname(path)]) {
+        await rmdir(folder)
+          .catch(ignoring('ENOTEMPTY', 'EEXIST', 'ENOENT'))
+          .catch(failing(`delete ${folder}`));
+      }
     }
   }
 

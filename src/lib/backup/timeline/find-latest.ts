@@ -3,13 +3,13 @@
 
 import { must } from '../../kernel/assert.ts';
 import { formatTime } from '../../kernel/clock.ts';
-import { invalid } from '../../kernel/errors.ts';
-import { BackupError } from '../backup-error.ts';
+import { hasCode, invalid } from '../../kernel/errors.ts';
+import { BackupError, withAdvice } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import { defaultBackupName, type Wanted } from '../default-backup.ts';
 import { type Base, basesOf, followedBasesOf, isFollowed } from '../format/base.ts';
 import type { BackupSummary } from '../format/manifest.ts';
-import { timelinePrefix } from '../format/object-names.ts';
+import { timelinePrefix, timeOfBackup } from '../format/object-names.ts';
 import type { BackupList } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
 import { listSegments } from '../location/segments.ts';
@@ -51,13 +51,8 @@ interface Candidate extends Found {
 }
 
 export async function findLatest(context: BackupContext, query: LatestQuery): Promise<Latest> {
-  const { keyspace, listing, cluster } = query;
-  const own = cluster && {
-    backups: listing.backups.filter((one) => mayBeSameCluster(one, cluster)),
-    unreadable: [],
-  };
-  const name =
-    query.name ?? (await defaultBackupName(context, { ...query, listing: own ?? listing }));
+  const { keyspace, listing } = query;
+  const name = query.name ?? (await newestBackupName(context, query));
   const chosen = listing.backups.find((backup) => backup.name === name);
   // Opening the backup reports why it is not listed.
   if (chosen === undefined) return { name, moment: undefined, at: undefined, isFollowed: true };
@@ -82,15 +77,32 @@ export async function findLatest(context: BackupContext, query: LatestQuery): Pr
   );
 }
 
-/** Throws BackupError if the keyspace has later changes, whose full backup is lost. */
+/** An unreadable backup is often another keyspace's, so it is chosen only if there is no other. */
+function newestBackupName(context: BackupContext, query: LatestQuery): Promise<string> {
+  const { listing, cluster } = query;
+  const backups = listing.backups.filter((one) => !cluster || mayBeSameCluster(one, cluster));
+  return defaultBackupName(context, { ...query, listing: { backups, unreadable: [] } }).catch(
+    (error: unknown) => {
+      const unreadable = listing.unreadable.at(-1);
+      if (unreadable === undefined || !hasCode(error, 'NOT_FOUND')) throw error;
+      return unreadable.name;
+    },
+  );
+}
+
+/** Throws BackupError if the keyspace may have a later state in a lost or unreadable backup. */
 export async function checkNothingLater(
   context: BackupContext,
   { keyspace, listing, after }: LatestQuery & { readonly after: number },
 ): Promise<void> {
+  const advice = withAdvice(
+    'Choose an earlier state with --at, or with --backup and, for its changes, --at latest',
+  );
   const timelines = await listTimelines(context, keyspace);
   const loss = await findLostBackup(context, { timelines, backups: listing.backups, after });
-  if (loss === undefined) return;
-  throw new BackupError(`${loss.text}. Choose an earlier state with --at or --backup`, loss);
+  const unreadable = listing.unreadable.findLast(({ name }) => timeOfBackup(name) > after);
+  const error = loss ?? unreadable?.error;
+  if (error !== undefined) advice(error);
 }
 
 /** The newest backup of each continuous backup, and the newest others that may reach further. */

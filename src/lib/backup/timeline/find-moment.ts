@@ -6,7 +6,7 @@ import type { BackupContext } from '../context.ts';
 import { type Base, basesOf, isFollowed } from '../format/base.ts';
 import { listBackups } from '../list-backups.ts';
 import { hasSeveralClusters } from '../retention/cluster-instances.ts';
-import { haveDiverged } from './lineage.ts';
+import { haveDiverged, lineageOfBase } from './lineage.ts';
 import { checkKey, type Moment, momentIn, type Point } from './moment.ts';
 import { findPeriods, type Period } from './periods.ts';
 
@@ -47,6 +47,15 @@ export async function findMoment(context: BackupContext, query: MomentQuery): Pr
   if (best === undefined) throw notCovered(context, { ...query, periods });
   const rival = found.find((other) => contradicts(best, other, moment));
   if (rival !== undefined) throw ambiguous(query, [rival.base, best.base]);
+  // The history after a rollback has used the revision again, even if no timeline has it.
+  const isUndone = (base: Base): boolean =>
+    base.historyId === best.base.historyId &&
+    base.revision >= best.revision &&
+    haveDiverged(best.lineage, lineageOfBase(base));
+  if ('revision' in moment && bases.some((base) => base.at > best.base.at && isUndone(base))) {
+    const text = `The saved revision ${best.revision} of keyspace ${keyspace} was undone by a rollback of the cluster, which then used that revision again. To restore the undone state, pass --backup ${best.base.backup.name}`;
+    throw new MatrixError('NOT_FOUND', text);
+  }
   return best;
 }
 

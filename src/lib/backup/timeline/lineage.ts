@@ -16,7 +16,7 @@ export interface Lineage {
 
 export function lineageOfBase(base: Base): Lineage {
   const { revision, backup } = base;
-  const epochs = isFollowed(base) ? [{ id: base.epoch, revision }] : [];
+  const epochs = isFollowed(base) ? (base.epochs ?? [{ id: base.epoch, revision }]) : [];
   return { object: manifestObject(backup.name), revision, epochs };
 }
 
