@@ -274,8 +274,8 @@ export const KEYSPACES: readonly Mutant[] = [
     name: 'group-attempt-forgotten',
     text: 'A write that fails alone is reported as not applied, whatever became of its group',
     edits: [{ file: GROUPS, replace: 'member.mayHaveApplied = mayHaveApplied;', by: '' }],
-    scenario: 'write-groups',
+    scenario: 'stranded-groups',
     check: /No call and no lease that may have ended explains/,
-    runsMax: 130,
+    runsMax: 20,
   },
 ];

@@ -539,6 +539,23 @@ const SCENARIOS = {
     fromMs: 2_500,
     gapMsMax: 600,
   },
+  /** A keyspace loses its quorum while a group commits, until the group's writes have timed out. */
+  'stranded-groups': {
+    scene: {
+      keys: 1,
+      clients: 1,
+      pauseMsMax: 500,
+      keyspaces: { fromMs: 1_000, pauseMsMax: 10, hasLargeValues: false },
+      lossiness: { ...NOTHING_LOST, delayedPerMille: 1_000, delayMsMax: 40 },
+      faults: [4_000, 12_000, 20_000].flatMap((atMs) => [
+        { atMs, fault: { type: 'crash', node: { role: 'follower' }, downMs: 4_000 } },
+        { atMs, fault: { type: 'crash', node: BUSIEST, downMs: 4_000 } },
+      ]),
+      faultsMs: 24_000,
+    },
+    strikes: [[]],
+    gapMsMax: 24_000,
+  },
   /** One keyspace sends costly requests beside a quiet one. Nothing fails. */
   'hostile-tenant': {
     scene: {
