@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { METRICS } from '../../../src/node/wiring/metrics.ts';
 import {
   BACKUP_CONDITION,
+  BACKUP_DAMAGED,
   BACKUP_SIZE,
   BACKUP_TIME,
   CERTIFICATE_EXPIRY,
@@ -15,6 +16,7 @@ import {
   LOOP_DELAY,
   OPERATOR_METRICS,
   UNAVAILABLE_WATCHES,
+  VERIFICATION_TIME,
 } from '../../../src/operator/metrics.ts';
 
 const PROGRAMS = [
@@ -30,6 +32,8 @@ const PROGRAMS = [
       DROPPED_LOG_LINES,
       LOOP_DELAY,
       BACKUP_CONDITION,
+      BACKUP_DAMAGED,
+      VERIFICATION_TIME,
       BACKUP_SIZE,
       BACKUP_TIME,
       UNAVAILABLE_WATCHES,

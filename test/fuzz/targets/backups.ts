@@ -2,6 +2,7 @@
 // checksum, so most targets do that after the mutation, and reach the checks behind it.
 
 import { createHash } from 'node:crypto';
+import { parseInterval, parseRate } from '../../../src/cli/backup/storage-options.ts';
 import { SAMPLE_POLICY } from '../../../src/lib/auth/testing/sample-policy.ts';
 import { decodeEntries, encodeEntries } from '../../../src/lib/backup/api/entries.ts';
 import { BackupError } from '../../../src/lib/backup/backup-error.ts';
@@ -18,6 +19,10 @@ import {
   decodeSummary,
   encodeManifest,
 } from '../../../src/lib/backup/format/manifest.ts';
+import {
+  decodeNamedObject,
+  encodeNamedObject,
+} from '../../../src/lib/backup/format/named-object.ts';
 import { newSegmentObject } from '../../../src/lib/backup/format/object-names.ts';
 import { decodeSegment, encodeSegment } from '../../../src/lib/backup/format/segment.ts';
 import { checksumFrame, compress } from '../../../src/lib/backup/format/zstd.ts';
@@ -126,6 +131,22 @@ export const BACKUPS: readonly Target[] = [
     },
     isRejection,
   }),
+  bytesDecoder('backup-named-object', {
+    samples: [encodeNamedObject([CONTENT], { object: 'config', key: KEY, random })],
+    decode: (stored) =>
+      decodeNamedObject(stored, { object: 'config', key: KEY }, (reader) => reader.rest()),
+    isRejection,
+  }),
+  textDecoder('backup-interval', {
+    samples: ['6h', '10s'],
+    decode: parseInterval,
+    isRejection: isBadOption,
+  }),
+  textDecoder('backup-rate', {
+    samples: ['50MB/s', 'unlimited'],
+    decode: parseRate,
+    isRejection: isBadOption,
+  }),
   bytesDecoder('backup-segment', {
     samples: [segmentOf(encodeKeyspaceKeys([CHANGE]))],
     decode: (stored) => decodeSegment(stored, { name: SEGMENT, key: undefined }),
@@ -137,6 +158,10 @@ export const BACKUPS: readonly Target[] = [
     isRejection,
   }),
 ];
+
+function isBadOption(error: unknown): boolean {
+  return Reflect.get(Object(error), 'code') === 'commander.invalidArgument';
+}
 
 function segmentOf(page: Uint8Array): Uint8Array {
   const id = '0123456789abcdef';
