@@ -201,7 +201,7 @@ describe('a keyspace', () => {
     assert.deepEqual(await pairs(), ['a=2', 'b=3']);
   });
 
-  it('leaves only its epochs when it is deleted, and its successor cancels old watches', async () => {
+  it('leaves no records when it is deleted, and its successor cancels old watches', async () => {
     const { cluster, native, admin, create, call, put, pairs, watch } = await start();
     await call(leaseGrant, { TTL: 3600 });
     await put('a', '1');
@@ -210,7 +210,7 @@ describe('a keyspace', () => {
     await admin((keyspaces, limit) => keyspaces.delete('k', limit));
     await assert.rejects(cluster.settle(running.ended), { code: 5 });
     await cluster.run(3000);
-    assert.equal(await native.records(RECORDS), 1);
+    assert.equal(await native.records(RECORDS), 0);
     assert.deepEqual(await admin((keyspaces, limit) => keyspaces.list(limit)), []);
 
     await create('k');
