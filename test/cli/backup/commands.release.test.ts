@@ -136,7 +136,10 @@ describe('backup to a directory', () => {
     });
     const { name, backupId, takenAt, keys, sizeBytes, uploadedBytes, pauseMs } = backup;
     const expected = { name, backupId, takenAt, keys, sizeBytes, uploadedBytes, pauseMs };
-    assert.deepEqual(JSON.parse(await readFile(file, 'utf8')), expected);
+    assert.deepEqual(JSON.parse(await readFile(file, 'utf8')), {
+      ...expected,
+      oldestTakenAt: takenAt,
+    });
     const { out } = await live.mkv(['backup', 'list', location]);
     assert.match(out, /^NAME .*\n\S+ +\S+Z +old +121 +4\.6 MiB .* no +cluster\n$/);
     assert.match((await live.mkv(['backup', 'verify', location])).out, /is intact: 121 keys/);

@@ -26,11 +26,13 @@ test('a keyspace returns to a moment from S3', { skip: SKIP_WITHOUT_SEAWEED }, a
     await eventually('the put is saved', async () => (await periods())[0]?.toRevision === revision);
   };
   await ok('keyspace', 'create', 'default');
-  const follower = node.spawn(['backup', 'follow', LOCATION], environment);
+  const follower = node.spawn(['backup', 'follow', LOCATION, '--full-every=10s'], environment);
   t.after(() => follower.signal('SIGKILL'));
   await untilOutput(follower, /Created backup/);
   for (const revision of [2, 3]) await putAndSave(revision);
-  await ok('backup', 'create', LOCATION, '--keyspace', 'default');
+  // The first backups must leave the window.
+  const backups = follower.output().split('Created backup').length + 2;
+  await untilOutput(follower, new RegExp(`(?:Created backup[^]*?){${backups}}`));
   await putAndSave(4);
   const at = (await periods())[0]?.to ?? '';
   await putAndSave(5);
@@ -38,7 +40,7 @@ test('a keyspace returns to a moment from S3', { skip: SKIP_WITHOUT_SEAWEED }, a
   assert.equal((await follower.ended).code, 0, follower.output());
 
   const pruned = await ok('backup', 'prune', LOCATION, '--keep', '1', '--grace', '0s');
-  assert.match(pruned, /Deleted 1 backup .* segments? of changes/);
+  assert.match(pruned, /Deleted [1-9] backups? .* segments? of changes/);
   assert.partialDeepStrictEqual(await periods(), [{ fromRevision: 3, toRevision: 5 }]);
   assert.match(await ok('backup', 'verify', LOCATION), /and its changes up to 5\n/);
   await ok('restore', LOCATION, '--keyspace', 'default', '--replace', '--at', at);
