@@ -253,6 +253,21 @@ for (const wrongMs of [-20_000, -DAY_MS]) {
   });
 }
 
+test('the changes of an outage are saved together with the settings after it', async (t) => {
+  const world = await startFollowed(t);
+  const { follow, write, restored, cluster, context } = world;
+  await (await follow()).stop();
+  await cluster.settle(context.keyspaces.configure({ name: 'k', maxTxnOps: 500 }, world.limit()));
+  await write('new');
+  await cluster.run(15_000);
+  await follow();
+  const pairs = await restored();
+  const { maxTxnOps } = await cluster.settle(context.keyspaces.status('copy', world.limit()));
+  assert.equal(maxTxnOps, pairs === '' ? 128 : 500);
+  await cluster.run(SAVED_MS);
+  assert.equal(await restored(), 'key=new');
+});
+
 test('a restore to a time resumes, although a later backup has the same revision', async (t) => {
   const world = await startFollowed(t);
   const follower = await world.follow({ fullEveryMs: 10_000 });

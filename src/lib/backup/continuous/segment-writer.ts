@@ -90,7 +90,8 @@ export class SegmentWriter {
       appendMark(this.#marks, mark);
       return;
     }
-    await this.flush();
+    // The changes of the gap wait for this mark if they can, or they would have the old config.
+    if (last !== this.saved.mark) await this.flush();
     [this.#marks, this.#gaplessFrom] = [[mark], at];
   }
 
