@@ -33,12 +33,8 @@ export async function chooseKeyspaces(
 ): Promise<ImportAt[]> {
   const { summary, keyspaces } = job.manifest;
   const begun = isResumed ? await findBegun(job) : new Map<string, Choice>();
-  const listing = job.name === undefined ? await listBackups(job) : { backups: [], unreadable: [] };
-  const elsewhere = new Set([
-    ...listing.backups.flatMap(({ onlyKeyspaces = [] }) => onlyKeyspaces.map(({ name }) => name)),
-    ...(job.name === undefined ? await listFollowedKeyspaces(job) : []),
-    ...((job.name === undefined && summary.missingKeyspaces) || []),
-  ]);
+  const listing = job.name === undefined ? await listBackups(job) : undefined;
+  const elsewhere = new Set(listing && (await keyspacesElsewhere(job, listing)));
   const items = new Set([...keyspaces.map(({ name }) => name), ...elsewhere, ...begun.keys()]);
   const imports: ImportAt[] = [];
   await forEachConcurrently(
@@ -47,7 +43,7 @@ export async function chooseKeyspaces(
       const choice = begun.get(keyspace);
       let found: Found | undefined = { name: summary.name, moment: undefined };
       if (choice !== undefined) found = await findChoice(job, keyspace, choice);
-      else if (elsewhere.has(keyspace)) found = await findNewer(job, keyspace, listing);
+      else if (listing && elsewhere.has(keyspace)) found = await findNewer(job, keyspace, listing);
       if (found === undefined) return;
       const manifest =
         found.name === summary.name ? job.manifest : await readManifest(job, found.name);
@@ -64,6 +60,15 @@ export async function chooseKeyspaces(
       : new MatrixError(code, advice);
   });
   return imports.sort((a, b) => (a.keyspace.name < b.keyspace.name ? -1 : 1));
+}
+
+/** The keyspaces of which the location may have another state than the cluster's backup. */
+async function keyspacesElsewhere(job: Job, { backups }: BackupList): Promise<string[]> {
+  return [
+    ...backups.flatMap(({ onlyKeyspaces = [] }) => onlyKeyspaces.map(({ name }) => name)),
+    ...(await listFollowedKeyspaces(job)),
+    ...(job.manifest.summary.missingKeyspaces ?? []),
+  ];
 }
 
 async function findBegun(job: Job): Promise<Map<string, Choice>> {
@@ -99,9 +104,10 @@ async function findNewer(
       throw error;
     },
   );
-  if (latest?.at === undefined)
+  if (latest?.at === undefined) {
     await checkNothingLater(job, { keyspace, listing, after: summary.takenAt });
-  if (latest?.at === undefined) return undefined;
+    return undefined;
+  }
   if (!existed) {
     const deletion = latest.moment && (await findDeletion(job, latest.moment.base));
     if (latest.at < summary.takenAt || deletion !== undefined) return undefined;
