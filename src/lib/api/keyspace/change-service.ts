@@ -46,6 +46,12 @@ export interface Epoch {
   readonly revision: number;
 }
 
+/** What is known about the history up to `revision`. */
+export interface History {
+  readonly revision: number;
+  readonly epochs: readonly Epoch[];
+}
+
 export const ZERO_EPOCH: Epoch = { id: '0'.repeat(16), revision: 0 };
 
 export interface ChangeQuery {
@@ -91,11 +97,24 @@ export function isEpochId(text: string): boolean {
   return /^[0-9a-f]{16}$/.test(text);
 }
 
+/** Compares the two up to the lower revision. */
+export function compareHistories(a: History, b: History): 'same' | 'diverged' | 'unknown' {
+  const revision = Math.min(a.revision, b.revision);
+  const [first, second] = [epochAt(a.epochs, revision), epochAt(b.epochs, revision)];
+  if (first === undefined || second === undefined) return 'unknown';
+  return first === second ? 'same' : 'diverged';
+}
+
+/** Whether the epochs prove that the later history contains the earlier one. */
+export function continues(later: History, earlier: History): boolean {
+  return earlier.revision <= later.revision && compareHistories(later, earlier) === 'same';
+}
+
 /** Whether the keyspace has come from the earlier head, and was not rolled back or recreated. */
 export function descendsFrom(head: KeyspaceHead, earlier: KeyspaceHead): boolean {
-  const { historyId, revision, epochs } = earlier;
-  if (head.historyId !== historyId || head.revision < revision) return false;
-  return !epochs || !head.epochs || epochAt(head.epochs, revision) === epochAt(epochs, revision);
+  if (head.historyId !== earlier.historyId) return false;
+  if (!head.epochs || !earlier.epochs) return earlier.revision <= head.revision;
+  return continues({ ...head, epochs: head.epochs }, { ...earlier, epochs: earlier.epochs });
 }
 
 export function comparePositions(a: ChangePosition, b: ChangePosition): number {

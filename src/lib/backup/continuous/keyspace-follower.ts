@@ -1,7 +1,7 @@
 // Follows one keyspace. The main loop takes marks. Background tasks save the changes up to the
 // newest mark and take full backups, so that a slow location does not hold up the marks.
 
-import { epochAt } from '../../api/keyspace/change-service.ts';
+import { continues, epochAt } from '../../api/keyspace/change-service.ts';
 import { must } from '../../kernel/assert.ts';
 import { formatTime, sleep } from '../../kernel/clock.ts';
 import { hasCode, MatrixError } from '../../kernel/errors.ts';
@@ -18,7 +18,7 @@ import type { BackupStart, FullBackups } from './full-backups.ts';
 import { FOLLOWER_CALL_TIMEOUT_MS, type Head, Marks, type MarksContext } from './marks.ts';
 import { RepeatedTask } from './repeated-task.ts';
 import { MARK_DISTANCE_MS_MAX, SegmentWriter, type WriterContext } from './segment-writer.ts';
-import { findTimelineEnd, isContinuedBy, type SavedEnd } from './timeline-end.ts';
+import { findTimelineEnd, type SavedEnd } from './timeline-end.ts';
 
 const FLUSH_MS = 4000;
 /** An idle keyspace saves its marks at least this often, which extends its covered period. */
@@ -212,10 +212,11 @@ export class KeyspaceFollower {
     }
     this.#context.followedTime.pass(end.followedMs);
     this.#saved = { ...end, timelineId: timeline.timelineId };
+    // The head must be newer than the end, which another follower may have written.
     await this.#takeMark();
     const { head, era } = this.#marks;
     if (this.#tasks.mark.failure || head?.historyId !== timeline.historyId) return false;
-    if (!isContinuedBy(end, head)) return this.#leave(timeline, 'the cluster was rolled back');
+    if (!continues(head, end.lineage)) return this.#leave(timeline, 'the cluster was rolled back');
     const lastAt = Math.max(end.mark.at, ...bases.map(({ at }) => at));
     const { steadyClock } = this.#context;
     if (steadyClock.isSet && lastAt > steadyClock.now() + MARK_DISTANCE_MS_MAX) {

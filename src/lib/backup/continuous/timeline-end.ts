@@ -1,13 +1,12 @@
-// Finds where a timeline ends in the location, and decides whether a keyspace continues it.
+// Finds where a timeline ends in the location.
 
-import { type ChangePosition, epochAt, positionAfter } from '../../api/keyspace/change-service.ts';
+import { type ChangePosition, positionAfter } from '../../api/keyspace/change-service.ts';
 import { must } from '../../kernel/assert.ts';
 import type { BackupContext } from '../context.ts';
 import type { FollowedBase } from '../format/base.ts';
 import type { Mark } from '../format/manifest-scope.ts';
 import { findLastSegment, readSegment } from '../location/segments.ts';
 import { type Lineage, lineageOfBase, lineageOfSegment } from '../timeline/lineage.ts';
-import type { Head } from './marks.ts';
 
 export interface SavedEnd {
   readonly position: ChangePosition;
@@ -46,13 +45,4 @@ export async function findTimelineEnd(
   const ofSegment = lineageOfSegment({ ...name, ...segment });
   const lineage = ofSegment.revision < ofBase.revision ? ofBase : ofSegment;
   return { position: name.to, mark, gaplessFrom, isEmpty: false, followedMs, lineage };
-}
-
-/** The head must have been read after the end, which another follower may have written. */
-export function isContinuedBy({ lineage }: TimelineEnd, head: Head): boolean {
-  const { revision, epochs } = lineage;
-  const epoch = epochAt(epochs, revision);
-  return (
-    revision <= head.revision && epoch !== undefined && epoch === epochAt(head.epochs, revision)
-  );
 }

@@ -1,17 +1,15 @@
 // Checks that backups and segments are parts of one history. A follower checks that before it
 // writes, but it cannot exclude a late upload by another one that has not yet seen a rollback.
 
-import { type Epoch, epochAt } from '../../api/keyspace/change-service.ts';
+import { compareHistories, type History } from '../../api/keyspace/change-service.ts';
 import { BackupError } from '../backup-error.ts';
 import { type Base, isFollowed } from '../format/base.ts';
 import { manifestObject, type SegmentName } from '../format/object-names.ts';
 import type { Segment } from '../format/segment.ts';
 
-/** What an object knows about the history up to `revision`. Format 5 has no epochs. */
-export interface Lineage {
+/** Format 5 has no epochs. */
+export interface Lineage extends History {
   readonly object: string;
-  readonly revision: number;
-  readonly epochs: readonly Epoch[];
 }
 
 export function lineageOfBase(base: Base): Lineage {
@@ -25,9 +23,7 @@ export function lineageOfSegment({ object, to, epochs }: Segment & SegmentName):
 }
 
 export function haveDiverged(a: Lineage, b: Lineage): boolean {
-  const revision = Math.min(a.revision, b.revision);
-  const [first, second] = [epochAt(a.epochs, revision), epochAt(b.epochs, revision)];
-  return first !== undefined && second !== undefined && first !== second;
+  return compareHistories(a, b) === 'diverged';
 }
 
 /** Throws BackupError. */
