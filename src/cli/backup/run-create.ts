@@ -109,7 +109,7 @@ async function prune(
   const { name, schedule } = backup;
   if (keep === undefined) return undefined;
   try {
-    return await pruneBackups({ ...session, keep, schedule, created: [name] });
+    return await pruneBackups({ ...session, keep, schedule, created: name });
   } catch (error) {
     const reason = toCliError(error, session.signal).message;
     const text = `Backup ${name} is complete, but pruning failed: ${reason}`;

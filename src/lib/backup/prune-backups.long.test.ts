@@ -70,7 +70,7 @@ describe('pruneBackups()', () => {
       const lost = await createSeveral(world, 2);
       world.cluster.clusterId = 'other';
       const [older, created = ''] = await createSeveral(world, 2);
-      const { deleted } = await world.prune({ created: [created], graceMs: 0 });
+      const { deleted } = await world.prune({ created, graceMs: 0 });
       assert.deepEqual(namesOf(deleted), [older]);
       for (const name of lost) await world.verify(name);
     }));

@@ -3,7 +3,14 @@
 
 import { invalid, MatrixError } from '../kernel/errors.ts';
 import type { BackupContext } from './context.ts';
-import { CHANGES, CHUNKS, chunkIdOf, MANIFESTS, manifestObject } from './format/object-names.ts';
+import {
+  CHANGES,
+  CHUNKS,
+  chunkIdOf,
+  MANIFESTS,
+  manifestObject,
+  type Timeline,
+} from './format/object-names.ts';
 import { sizeOf } from './location/chunks.ts';
 import { LOCK_EXPIRY_MS, type LockSurvey } from './location/lock.ts';
 import { listBackupNames, type UnreadableBackup } from './location/manifests.ts';
@@ -43,6 +50,7 @@ type LockedResult = PruneResult & Pick<LockSurvey, 'now'>;
 
 interface Locked extends LockSurvey {
   readonly deleter: Deleter;
+  readonly timelines: readonly Timeline[];
 }
 
 export function pruneBackups(options: PruneOptions): Promise<PruneResult> {
@@ -53,7 +61,7 @@ export function pruneBackups(options: PruneOptions): Promise<PruneResult> {
       return { ...nothing, chunksKeptBecause: undefined };
     }
     const timelines = await listTimelines(options);
-    const { now, ...result } = await pruneUnderLock(options);
+    const { now, ...result } = await pruneUnderLock(options, timelines);
     if (result.chunksKeptBecause !== undefined) return result;
     const isDryRun = options.isDryRun === true;
     const { segments, sizeBytes } = await pruneChanges(options, {
@@ -68,17 +76,20 @@ export function pruneBackups(options: PruneOptions): Promise<PruneResult> {
 }
 
 /** Backups wait for this part. */
-async function pruneUnderLock(options: PruneOptions): Promise<LockedResult> {
+async function pruneUnderLock(
+  options: PruneOptions,
+  timelines: readonly Timeline[],
+): Promise<LockedResult> {
   const deleter = new Deleter(options);
   if (options.isDryRun === true) {
     const survey = await deleter.lock.survey(options.clock.wallNow());
-    return prune(options, { ...survey, conflict: undefined, deleter });
+    return prune(options, { ...survey, conflict: undefined, deleter, timelines });
   }
   try {
     const survey = await deleter.acquire();
     // The backup need not wait for a prune that deletes nothing.
     if (survey.conflict !== undefined) await deleter.lock.release();
-    return await prune(options, { ...survey, deleter });
+    return await prune(options, { ...survey, deleter, timelines });
   } finally {
     await deleter.lock.release();
   }

@@ -4,9 +4,9 @@
 import { MatrixError } from '../kernel/errors.ts';
 import { asResult, BackupError } from './backup-error.ts';
 import { type BackupContext, notify, startProgress } from './context.ts';
-import { basesOf } from './format/base.ts';
+import { basesOf, continuedBy } from './format/base.ts';
 import type { BackupSummary } from './format/manifest.ts';
-import { manifestObject, timelinePrefix } from './format/object-names.ts';
+import { manifestObject } from './format/object-names.ts';
 import { listBackups } from './list-backups.ts';
 import { sizeOf } from './location/chunks.ts';
 import { readManifest, type UnreadableBackup } from './location/manifests.ts';
@@ -96,10 +96,7 @@ async function restorableOf(
   context: BackupContext,
   { backups, timelines }: Content,
 ): Promise<BackupSummary[]> {
-  const prefixes = new Set(timelines.map(timelinePrefix));
-  const isContinued = (backup: BackupSummary): boolean =>
-    backup.continuous !== undefined ||
-    basesOf([backup]).some((base) => prefixes.has(timelinePrefix(base)));
+  const isContinued = continuedBy(timelines);
   const seen = new Set<string>();
   const chosen: BackupSummary[] = [];
   for (const backup of backups.toReversed()) {
@@ -107,7 +104,7 @@ async function restorableOf(
     const owner = JSON.stringify([instanceOf(backup), backup.schedule, !backup.continuous]);
     const before = seen.size;
     for (const part of parts) seen.add(`${owner} ${part}`);
-    if (seen.size > before || isContinued(backup)) chosen.unshift(backup);
+    if (seen.size > before || backup.continuous || isContinued(backup)) chosen.unshift(backup);
   }
   return chosen;
 }

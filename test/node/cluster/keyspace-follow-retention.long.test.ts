@@ -43,7 +43,7 @@ test('each schedule prunes only its own backups', async (t) => {
   const take = async (schedule: string | undefined, keep?: number): Promise<string> => {
     await world.cluster.run(10);
     const { name } = (await world.backUpOnly(['k'], { schedule })).backup;
-    if (keep !== undefined) await world.prune({ keep, schedule, created: [name] });
+    if (keep !== undefined) await world.prune({ keep, schedule, created: name });
     return name;
   };
   const names = async () => (await world.backups()).map(({ name }) => name);

@@ -159,7 +159,7 @@ test('a native shard that has lost its quorum leaves a backup of the keyspaces',
     [backup.missingNativeKeys, backup.missingKeyspaces ?? []],
     [true, lost.slice(1)],
   );
-  const { kept } = await world.prune({ created: [backup.name] });
+  const { kept } = await world.prune({ created: backup.name });
   assert.deepEqual(
     kept.map(({ name }) => name),
     [complete, backup.name],
@@ -208,7 +208,7 @@ test('backups count against those of the same cluster or keyspace only', async (
   assert.deepEqual(await keptBy(), [ofCluster, ofBoth, ofK]);
   const newer = await nameOf(source.backUp());
   const ofOther = await nameOf(source.backUpOnly(['other']));
-  assert.deepEqual(await keptBy({ created: [ofOther] }), [ofCluster, ofBoth, ofK, newer, ofOther]);
+  assert.deepEqual(await keptBy({ created: ofOther }), [ofCluster, ofBoth, ofK, newer, ofOther]);
   assert.deepEqual(await keptBy(), [ofK, newer, ofOther]);
 });
 
@@ -217,7 +217,7 @@ test('the last copy of a missing keyspace stays until there is a newer one', asy
   const lastCopy = await nameOf(source.backUp());
   await nameOf(source.backUp({ keyspaces: losingOther('status') }));
   const incomplete = await nameOf(source.backUp({ keyspaces: losingOther('status') }));
-  assert.deepEqual(await keptBy({ created: [incomplete] }), [lastCopy, incomplete]);
+  assert.deepEqual(await keptBy({ created: incomplete }), [lastCopy, incomplete]);
   await source.remove('other');
   const afterGivingUp = await nameOf(source.backUp());
   for (const _ of 'ab') assert.deepEqual(await keptBy(), [lastCopy, incomplete, afterGivingUp]);

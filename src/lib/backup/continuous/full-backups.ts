@@ -16,7 +16,7 @@ import type { BackupSummary } from '../format/manifest.ts';
 import { isUnnamed } from '../format/manifest-owner.ts';
 import { listBackups } from '../list-backups.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
-import { noteOtherSchedules } from '../retention/keep-newest.ts';
+import { noteOtherSchedules } from '../retention/other-schedules.ts';
 import { Slots } from '../tasks/slots.ts';
 import type { FollowedTime } from './followed-time.ts';
 import type { FollowerLimits } from './follower-limits.ts';

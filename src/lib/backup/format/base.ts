@@ -3,7 +3,7 @@
 import type { BackupSummary } from './manifest.ts';
 import type { Continuity } from './manifest-owner.ts';
 import type { KeyspaceMoment, Mark } from './manifest-scope.ts';
-import type { Timeline } from './object-names.ts';
+import { type Timeline, timelinePrefix } from './object-names.ts';
 
 export interface Base extends KeyspaceMoment, Mark, Timeline {
   readonly backup: BackupSummary;
@@ -36,4 +36,10 @@ export function followedBasesOf(backups: readonly BackupSummary[]): FollowedBase
 
 export function isFollowed(base: Base): base is FollowedBase {
   return base.backup.continuous !== undefined;
+}
+
+/** Returns a test of whether one of the timelines adds changes to a backup. */
+export function continuedBy(timelines: readonly Timeline[]): (backup: BackupSummary) => boolean {
+  const prefixes = new Set(timelines.map(timelinePrefix));
+  return (backup) => basesOf([backup]).some((base) => prefixes.has(timelinePrefix(base)));
 }

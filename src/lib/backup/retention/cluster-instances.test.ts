@@ -29,7 +29,7 @@ for (const [title, plan, keptByPrune, keptByCreate] of [
         const kept = async (options: { created?: string[]; isDryRun?: boolean }) =>
           (await world.prune(options)).kept.map(({ name }) => names.indexOf(name));
         assert.deepEqual(await kept({ isDryRun: true }), keptByPrune);
-        assert.deepEqual(await kept({ created: names.slice(-1) }), keptByCreate);
+        assert.deepEqual(await kept({ created: names.at(-1) }), keptByCreate);
         assert.equal(/mkv backup delete/.test(world.notices.join()), keptByCreate.length > 1);
         for (const index of keptByCreate) await world.verify(names[index]);
       },
@@ -43,7 +43,7 @@ test('a recreated cluster with fewer writes is backed up, and displaces nothing'
     const recreated = world.newCluster();
     recreated.instanceId = '2'.repeat(16);
     const { name } = (await world.create({ snapshots: recreated.snapshots })).backup;
-    assert.deepEqual((await world.prune({ created: [name], graceMs: 0 })).deleted, []);
+    assert.deepEqual((await world.prune({ created: name, graceMs: 0 })).deleted, []);
     await world.verify(lost);
     await assert.rejects(
       defaultBackupName(world.context, { preferredClusterId: async () => 'demo' }),
@@ -61,7 +61,7 @@ test('the default backup of an upgraded cluster is its newest, with a notice', (
 test('the prune after a backup keeps that backup, although a concurrent one is newer', () =>
   inWorld(async (world) => {
     const [oldest, created = ''] = await backUp(world, 'AAA');
-    const { deleted } = await world.prune({ created: [created] });
+    const { deleted } = await world.prune({ created });
     assert.deepEqual(
       deleted.map(({ name }) => name),
       [oldest],

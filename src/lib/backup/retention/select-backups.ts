@@ -3,6 +3,7 @@
 import { BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
 import { type BackupSummary, chunksOf, type Manifest } from '../format/manifest.ts';
+import type { Timeline } from '../format/object-names.ts';
 import type { LockSurvey, ReaderLock } from '../location/lock.ts';
 import {
   listBackupNames,
@@ -36,10 +37,10 @@ export interface Selection {
 /** Manifests are listed after the locks, so a backup shows up in at least one of the two. */
 export async function selectBackups(
   options: BackupContext & Retention,
-  { conflict, readers }: LockSurvey,
+  { conflict, readers, timelines }: LockSurvey & { readonly timelines: readonly Timeline[] },
 ): Promise<Selection> {
   const stored = await listManifests(options);
-  const rule = await ruleOf(options);
+  const rule = await ruleOf(options, timelines);
   const kept: BackupSummary[] = [];
   const deleted: Pick<BackupSummary, 'name'>[] = [];
   const unreadable: UnreadableBackup[] = [];
@@ -84,10 +85,13 @@ interface Rule {
   finish?(): void;
 }
 
-async function ruleOf(options: BackupContext & Retention): Promise<Rule> {
+async function ruleOf(
+  options: BackupContext & Retention,
+  timelines: readonly Timeline[],
+): Promise<Rule> {
   if ('names' in options)
     return { isObsolete: ({ summary }) => options.names.includes(summary.name) };
-  if (!('expired' in options)) return await keepNewest(options);
+  if (!('expired' in options)) return await keepNewest(options, timelines);
   const expired = new Set(options.expired);
   return { isObsolete: ({ summary }) => expired.has(summary.name) };
 }
