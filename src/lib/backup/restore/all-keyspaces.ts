@@ -6,7 +6,6 @@ import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Advance, BackupContext } from '../context.ts';
 import { type Manifest, usesKeyspaces } from '../format/manifest.ts';
-import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import {
   conflictOf,
@@ -14,6 +13,7 @@ import {
   findExisting,
   type Import,
   type ImportContext,
+  listExisting,
   loadKeyspace,
   openKeyspace,
   sourceOf,
@@ -39,11 +39,7 @@ export async function checkKeyspaces(
   if (imports.length > 0 || usesKeyspaces(job.manifest))
     await findExisting(contextOf(job), imports[0]?.name ?? DEFAULT_KEYSPACE);
   if (isResumed && imports.length === 0) return;
-  const listed = await callWithRetries(job, {
-    action: 'list the keyspaces',
-    call: async (call) => (await job.keyspaces?.list(call)) ?? [],
-  });
-  for (const existing of listed) {
+  for (const existing of await listExisting(job)) {
     const own = imports.find(({ name }) => name === existing.name);
     const conflict = own && conflictOf(own, existing);
     if (conflict !== undefined) throw new MatrixError('PRECONDITION_FAILED', conflict);

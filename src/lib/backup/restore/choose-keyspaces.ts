@@ -10,10 +10,10 @@ import { type BackupList, listBackups } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
 import { readSegments } from '../location/segments.ts';
 import { findDeletion, listFollowedKeyspaces } from '../location/timelines.ts';
-import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { checkNothingLater, type Found, findLatest } from '../timeline/find-latest.ts';
 import { findMoment } from '../timeline/find-moment.ts';
+import { listExisting } from './keyspace-import.ts';
 import { type ImportAt, importAt } from './load-changes.ts';
 import { type Choice, choiceIn } from './restore-source.ts';
 
@@ -72,12 +72,8 @@ async function keyspacesElsewhere(job: Job, { backups }: BackupList): Promise<st
 }
 
 async function findBegun(job: Job): Promise<Map<string, Choice>> {
-  const listed = await callWithRetries(job, {
-    action: 'list the keyspaces',
-    call: async (call) => (await job.keyspaces?.list(call)) ?? [],
-  });
   const begun = new Map<string, Choice>();
-  for (const { name, source } of listed) {
+  for (const { name, source } of await listExisting(job)) {
     const choice = choiceIn(source, undefined);
     if (choice !== undefined && source.startsWith(`keyspace ${name} `)) begun.set(name, choice);
   }

@@ -58,6 +58,15 @@ export function findExisting(
   });
 }
 
+export function listExisting(
+  context: BackupContext & { readonly keyspaces?: KeyspaceService | undefined },
+): Promise<readonly KeyspaceStatus[]> {
+  return callWithRetries(context, {
+    action: 'list the keyspaces',
+    call: async (call) => (await context.keyspaces?.list(call)) ?? [],
+  });
+}
+
 export function sourceOf(job: Import): string {
   return formatSource({ ...job, keyspace: job.keyspace.name });
 }
