@@ -125,7 +125,7 @@ export async function reconcileResource(
     if (planned.write !== undefined)
       await writeObject(planned.write, { kube, conflictOf, admissions });
     for (const patch of planned.patches ?? []) await applyPatch(kube, patch);
-    for (const job of planned.deleteJobs ?? []) await deleteObject(kube, job);
+    for (const object of planned.deletions ?? []) await deleteObject(kube, object);
     const obstacle = planned.verification && (await create(planned.verification, kube));
     if (obstacle && world.verification) {
       planned = plan({ ...world, verification: { ...world.verification, obstacle } });

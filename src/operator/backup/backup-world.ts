@@ -73,7 +73,7 @@ export interface BackupPlan<R extends Resource = Resource> {
   /** The Job to create. If the API server rejects it, the backups are not affected. */
   readonly verification?: KubeObject | undefined;
   readonly patches?: readonly ObjectPatch[];
-  readonly deleteJobs?: readonly Job[];
+  readonly deletions?: readonly (Job | Pod)[];
   readonly status: NonNullable<R['status']>;
   /** Undefined if only a change of an object needs another reconcile. */
   readonly requeueAfterMs: number | undefined;

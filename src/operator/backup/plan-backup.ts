@@ -94,7 +94,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
     suspension,
     write: desired && cronJob && isCovered(desired, cronJob) ? undefined : desired,
     patches: cronJob ? adopt(jobs, cronJob) : [],
-    deleteJobs: [
+    deletions: [
       ...superseded,
       ...jobs.filter((job) => isStuck(job, world) || hasLostPod(job, world)),
     ],

@@ -66,7 +66,7 @@ function planCurrent(world: World): Plan {
   const job = ownWorkloadOf(world);
   if (job !== undefined && isSuperseded(job, world)) {
     const complete = world.obstacle === '' ? REPLACING : no('Retrying', world.obstacle);
-    return { ...planWith(world, { phase: 'Pending', complete }), deleteJobs: [job] };
+    return { ...planWith(world, { phase: 'Pending', complete }), deletions: [job] };
   }
   if (job !== undefined) {
     const startedAt = status.startedAt ?? job.metadata.creationTimestamp;

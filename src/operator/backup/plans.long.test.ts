@@ -2,48 +2,38 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Restore } from '../../lib/api/admin/activity.ts';
 import { must } from '../../lib/kernel/assert.ts';
-import { formatTime } from '../../lib/kernel/clock.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { ClusterStatus, MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { selectorOf } from '../cluster/names.ts';
 import { hasLabels, referenceTo } from '../cluster/ownership.ts';
-import { KINDS, type Kind } from '../kube/kube-client.ts';
+import { KINDS } from '../kube/kube-client.ts';
 import type { ContainerState, Job, KubeObject, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
+import {
+  at,
+  backupOf,
+  backupWorld,
+  CONTINUOUS,
+  mkvPodOf,
+  objectOf,
+  restoreOf,
+  S3,
+  TLS,
+  type World,
+} from '../testing/backup-worlds.ts';
 import { applied, clusterOf, MINUTE, NOW, worldOf } from '../testing/test-world.ts';
 import { eventsOf } from './backup-events.ts';
 import { backupGaugesOf } from './backup-gauges.ts';
-import type { BackupWorld } from './backup-world.ts';
 import { labelsOf } from './names.ts';
 import { planBackup } from './plan-backup.ts';
 import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
-import type { BackupStatus, MatrixKVBackup, MatrixKVRestore, RestoreStatus } from './resources.ts';
+import type { BackupStatus, MatrixKVRestore, RestoreStatus } from './resources.ts';
 
-type World = BackupWorld<MatrixKVBackup>;
-
-/** Times are in minutes after NOW, which is noon. */
-const at = (minutes: number): string => formatTime(NOW + minutes * MINUTE);
-const S3 = { bucket: 'backups', region: 'us-east-1', credentialsSecret: 's3' };
-const SPEC = {
-  cluster: 'demo',
-  destination: { s3: S3 },
-  source: { s3: S3 },
-  schedule: '0 * * * *',
-  timeZone: 'Etc/UTC',
-  keep: 7,
-  timeout: '30m',
-};
 const GOOD = { job: 'old', completedAt: at(5), name: 'a', takenAt: at(1), keys: 3, sizeBytes: 9 };
-
-function objectOf({ apiVersion, kind }: Kind, name: string, owner?: KubeObject, minutes = 0) {
-  const ownerReferences = owner ? [{ ...referenceTo(owner), controller: true }] : [];
-  const metadata = { name, namespace: 'kv', uid: name, creationTimestamp: at(minutes) };
-  return { apiVersion, kind, metadata: { ...metadata, ownerReferences } };
-}
-
-const RESOURCE = objectOf(KINDS.backup, 'nightly');
-const RESTORE = { ...objectOf(KINDS.restore, 'once'), spec: SPEC };
+const RESOURCE = backupOf('nightly');
+const RESTORE = restoreOf();
+const SPEC = RESTORE.spec;
 const CRON_JOB = objectOf(KINDS.cronJob, 'nightly-backup', RESOURCE);
 
 function jobOf(minutes: number, conditions: Record<string, [number, string?]> = {}): Job {
@@ -58,27 +48,16 @@ function jobOf(minutes: number, conditions: Record<string, [number, string?]> = 
 }
 
 function podOf(state: ContainerState, status: Pod['status'] = {}): Pod {
-  const containerStatuses = [{ name: 'mkv', ready: false, restartCount: 0, state }];
-  return { ...objectOf(KINDS.pod, 'pod', jobOf(0)), status: { ...status, containerStatuses } };
+  return mkvPodOf(jobOf(0), state, status);
 }
 
 function worldAt(
   minutes: number,
   facts: Partial<World> & { spec?: JsonObject; status?: BackupStatus } = {},
 ): World {
-  return {
-    resource: { ...RESOURCE, spec: { ...SPEC, ...facts.spec }, status: facts.status ?? {} },
-    cluster: applied(worldOf()).cluster,
-    workload: CRON_JOB,
-    jobs: [],
-    pods: [],
-    accountPullSecrets: [],
-    obstacle: '',
-    imageRepository: 'matrixkv',
-    platformAssignsUserIds: false,
-    now: NOW + minutes * MINUTE,
-    ...facts,
-  };
+  const { cluster } = applied(worldOf());
+  const resource = backupOf('nightly', facts.spec, facts.status);
+  return backupWorld(resource, minutes, { cluster, workload: CRON_JOB, ...facts });
 }
 
 function unavailable(reason: string): Pick<World, 'cluster'> {
@@ -176,11 +155,11 @@ test('a backup keeps its details when its pod is deleted, and yields to a newer 
 test('a Job whose pod cannot terminate is deleted after its failure is recorded', () => {
   const jobs = [jobOf(0, { FailureTarget: [30] })];
   const first = planBackup(worldAt(40, { jobs }));
-  assert.deepEqual(first.deleteJobs, []);
-  assert.deepEqual(planBackup(worldAt(40, { jobs, status: first.status })).deleteJobs, jobs);
-  assert.deepEqual(planBackup(worldAt(34, { jobs, status: first.status })).deleteJobs, []);
+  assert.deepEqual(first.deletions, []);
+  assert.deepEqual(planBackup(worldAt(40, { jobs, status: first.status })).deletions, jobs);
+  assert.deepEqual(planBackup(worldAt(34, { jobs, status: first.status })).deletions, []);
   const ended = [jobOf(0, { FailureTarget: [30], Failed: [31] })];
-  assert.deepEqual(planBackup(worldAt(40, { jobs: ended, status: first.status })).deleteJobs, []);
+  assert.deepEqual(planBackup(worldAt(40, { jobs: ended, status: first.status })).deletions, []);
 });
 
 test("the user's text is one argument, in which the kubelet expands no variable", () => {
@@ -405,7 +384,7 @@ test('a restore adopts its Job after that has lost its owner', () => {
   const ownerReferences = [{ ...referenceTo(RESTORE), controller: true }];
   assert.deepEqual(patches, [{ object: workload, metadata: { ownerReferences } }]);
   const finished = { ...workload, status: jobOf(0, { Complete: [5] }).status ?? {} };
-  assert.deepEqual(planRestore({ ...world, workload: finished }).deleteJobs, [finished]);
+  assert.deepEqual(planRestore({ ...world, workload: finished }).deletions, [finished]);
 });
 
 test('a completed restore that has lost its status runs again only on an unrestored cluster', () => {
@@ -429,16 +408,16 @@ test('a corrected schedule deletes a run that cannot start, and is ready again',
   const { metadata } = Object(planBackup(worldAt(0)).write).spec.jobTemplate;
   const jobs = [changed(jobOf(0), metadata)];
   const stuck = planBackup(worldAt(1, { jobs, pods: [NO_SECRET] }));
-  assert.deepEqual([conditionOf(stuck, 'Ready')?.reason, stuck.deleteJobs], ['BackupFailed', []]);
+  assert.deepEqual([conditionOf(stuck, 'Ready')?.reason, stuck.deletions], ['BackupFailed', []]);
   const corrected = (facts: Parameters<typeof worldAt>[1]): World => {
     const world = worldAt(2, { status: stuck.status, spec: { destination: CORRECTED }, ...facts });
     return { ...world, resource: changed(world.resource, { generation: 2 }) };
   };
-  const { deleteJobs, status } = planBackup(corrected({ jobs, pods: [NO_SECRET] }));
-  assert.deepEqual(deleteJobs, jobs);
+  const { deletions, status } = planBackup(corrected({ jobs, pods: [NO_SECRET] }));
+  assert.deepEqual(deletions, jobs);
   assert.equal(reasonOf(corrected({ status }), 'Ready'), 'Scheduled');
   assert.equal(reasonOf(corrected({ status, jobs: [failed] }), 'Ready'), 'BackupFailed');
-  assert.deepEqual(planBackup(corrected({ jobs, pods: [podOf({ running: {} })] })).deleteJobs, []);
+  assert.deepEqual(planBackup(corrected({ jobs, pods: [podOf({ running: {} })] })).deletions, []);
 });
 
 function restoreJobOf(status: Job['status'] = {}): Job {
@@ -456,7 +435,7 @@ for (const { status } of [jobOf(0), jobOf(0, { Failed: [1] })]) {
     const spec = { ...SPEC, source: CORRECTED };
     const resource = { ...changed(RESTORE, { generation: 2 }), spec, status: before };
     const first = planRestore({ ...world, resource });
-    assert.deepEqual([first.deleteJobs, first.status.phase], [[workload], 'Pending']);
+    assert.deepEqual([first.deletions, first.status.phase], [[workload], 'Pending']);
     const next = { ...world, workload: undefined, resource: { ...resource, status: first.status } };
     assert.match(JSON.stringify(planRestore(next).write), /"name":"right"/);
   });
@@ -465,10 +444,10 @@ for (const { status } of [jobOf(0), jobOf(0, { Failed: [1] })]) {
 test("a correction of the cluster's image replaces a restore Job only if that cannot start", () => {
   const workload = restoreJobOf();
   const world = { ...worldAt(1, { workload, pods: [NO_SECRET] }), resource: RESTORE };
-  assert.equal(planRestore(world).deleteJobs, undefined);
+  assert.equal(planRestore(world).deletions, undefined);
   const moved = { ...world, imageRepository: 'mirror' };
-  assert.deepEqual(planRestore(moved).deleteJobs, [workload]);
-  assert.equal(planRestore({ ...moved, pods: [podOf({ running: {} })] }).deleteJobs, undefined);
+  assert.deepEqual(planRestore(moved).deletions, [workload]);
+  assert.equal(planRestore({ ...moved, pods: [podOf({ running: {} })] }).deletions, undefined);
 });
 
 test('a restore passes its options to mkv', () => {
@@ -497,7 +476,7 @@ test('an incomplete backup counts as taken, and is reported until a complete one
     [['x', 'y'], undefined],
   );
   assert.match(JSON.stringify(eventsOf(world.resource, status)), /"BackupIncomplete".*read: x, y"/);
-  const gauges = backupGaugesOf(RESOURCE.metadata, status);
+  const gauges = backupGaugesOf({ namespace: 'kv', name: 'nightly' }, status);
   assert.equal(gauges.find(({ labels }) => labels?.['type'] === 'Incomplete')?.value, 1);
   assert.equal(reasonOf(worldAt(62, { jobs }), 'Incomplete'), 'BackupIncomplete');
   assert.equal(reasonOf(worldAt(99, { status }), 'Incomplete'), 'BackupIncomplete');
@@ -508,12 +487,11 @@ test('an incomplete backup counts as taken, and is reported until a complete one
 test('a run is deleted if its pod never terminates, unless that has a successor', () => {
   const [jobs, running] = [[jobOf(0)], podOf({ running: {} })];
   const lost = changed(running, { deletionTimestamp: at(5) });
-  assert.deepEqual(planBackup(worldAt(9, { jobs, pods: [lost] })).deleteJobs, []);
-  assert.deepEqual(planBackup(worldAt(10, { jobs, pods: [lost] })).deleteJobs, jobs);
-  assert.deepEqual(planBackup(worldAt(10, { jobs, pods: [lost, running] })).deleteJobs, []);
+  assert.deepEqual(planBackup(worldAt(9, { jobs, pods: [lost] })).deletions, []);
+  assert.deepEqual(planBackup(worldAt(10, { jobs, pods: [lost] })).deletions, jobs);
+  assert.deepEqual(planBackup(worldAt(10, { jobs, pods: [lost, running] })).deletions, []);
 });
 
-const TLS = { mode: 'Require', audience: '', authorities: [] } as const;
 const CURRENT = clusterOf({}, { clusterVersion: 16, tls: TLS });
 const TENANT = { ...objectOf(KINDS.keyspace, 'a'), spec: { cluster: 'demo' } };
 
@@ -521,8 +499,6 @@ function tenantWorld(spec: JsonObject, facts: Partial<World> = {}): World {
   const shared = { cluster: CURRENT, tenant: TENANT, workload: undefined };
   return worldAt(5, { ...shared, spec: { keyspace: 'a', ...spec }, ...facts });
 }
-
-const CONTINUOUS = { continuous: { fullEvery: '6h' } };
 
 test("the backups of a keyspace get its certificate, and no administrator's", () => {
   for (const { write } of [planBackup(tenantWorld({})), planContinuous(tenantWorld(CONTINUOUS))]) {

@@ -2,14 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
 import { conditionOf } from '../../model/world.ts';
-import { backupOf, backupWorld, CONTINUOUS, S3, VOLUME } from '../../testing/backup-worlds.ts';
+import { backupOf, backupWorld, CONTINUOUS, S3, TLS, VOLUME } from '../../testing/backup-worlds.ts';
 import { clusterOf } from '../../testing/test-world.ts';
 import { planBackup } from '../plan-backup.ts';
 import { planContinuous } from '../plan-continuous.ts';
 import { type MatrixKVBackup, readRestoreSpec } from '../resources.ts';
 import { poolDeployment, poolNameOf } from './pool-deployment.ts';
 
-const TLS = { mode: 'Require', audience: '', authorities: [] } as const;
 const CLUSTER = clusterOf({}, { clusterVersion: 18, tls: TLS });
 
 function tenantOf(name: string, spec: JsonObject = {}): MatrixKVBackup {

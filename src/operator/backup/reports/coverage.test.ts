@@ -20,6 +20,7 @@ import {
   backupWorld,
   CONTINUOUS,
   mkvPodOf,
+  TLS,
   VOLUME,
 } from '../../testing/backup-worlds.ts';
 import { clusterOf, MINUTE, NOW } from '../../testing/test-world.ts';
@@ -300,8 +301,7 @@ test('backups of one location prune only their own, or nothing while mkv cannot 
 
 test('a continuous backup goes on after its MatrixKVKeyspace is deleted, so that it expires', () => {
   const resource = backupOf('all', { ...CONTINUOUS, keyspace: 'app' });
-  const tls = { mode: 'Require', audience: '', authorities: [] } as const;
-  const cluster = clusterOf({}, { clusterVersion: 18, tls });
+  const cluster = clusterOf({}, { clusterVersion: 18, tls: TLS });
   assert.equal(planContinuous(backupWorld(resource, 0, { cluster })).write, undefined);
   const plan = planContinuous(backupWorld(resource, 0, { cluster, workload: DEPLOYMENT }));
   assert.match(JSON.stringify(plan.write), /"--keyspace=app".*"demo-operator"/);

@@ -91,9 +91,9 @@ test('a verification repeats after its interval, and is overdue after another', 
   const facts = ended(0, { verified: 3 });
   const { status } = planAt(6, facts);
   assert.equal(status.nextVerificationAt, at(5 + DAY));
-  assert.deepEqual(planAt(DAY, { ...facts, status }).deleteJobs, []);
+  assert.deepEqual(planAt(DAY, { ...facts, status }).deletions, []);
   assert.equal(planAt(DAY, { status }).verification, undefined);
-  assert.deepEqual(planAt(5 + DAY, { ...facts, status }).deleteJobs, [facts.job]);
+  assert.deepEqual(planAt(5 + DAY, { ...facts, status }).deletions, [facts.job]);
   assert.ok(planAt(5 + DAY, { status }).verification);
   assert.equal(verdictOf(planAt(2 * DAY, { status, running: 3 })), 'True Intact');
   for (const last of [status, FIRST.status]) {
@@ -104,9 +104,9 @@ test('a verification repeats after its interval, and is overdue after another', 
 
 test('a failed verification is retried, and stays failed until it has a result', () => {
   const facts = ended(3, { error: 'Timeout' });
-  const { status, deleteJobs } = planAt(6, facts);
-  assert.deepEqual(deleteJobs, []);
-  assert.deepEqual(planAt(20, { ...facts, status }).deleteJobs, [facts.job]);
+  const { status, deletions } = planAt(6, facts);
+  assert.deepEqual(deletions, []);
+  assert.deepEqual(planAt(20, { ...facts, status }).deletions, [facts.job]);
   const retry = planAt(20, { status });
   assert.deepEqual([retry.verification, verdictOf(retry)], [CREATED, 'False VerificationFailed']);
   assert.equal(verdictOf(planAt(30, { ...ended(0, {}, 29), status })), 'True Intact');
@@ -132,8 +132,8 @@ test('a sidecar hides no verdict, and the deadline of its Job changes none', () 
   const facts = { ...lingering(0, { verified: 3 }), spec: { verifyEvery: '168h' } };
   const first = planAt(6, facts);
   const { status } = first;
-  assert.deepEqual([verdictOf(first), first.deleteJobs], ['True Intact', []]);
-  assert.deepEqual(planAt(7, { ...facts, status, volumeWantedSince: NOW }).deleteJobs, [JOB]);
+  assert.deepEqual([verdictOf(first), first.deletions], ['True Intact', []]);
+  assert.deepEqual(planAt(7, { ...facts, status, volumeWantedSince: NOW }).deletions, [JOB]);
   const late = planAt(DAY + 2, { ...facts, ...ended(5, {}, DAY + 1), pods: [], status });
   assert.equal(verdictOf(late), 'True Intact');
   assert.deepEqual(late.status.lastVerification, status.lastVerification);
@@ -143,7 +143,7 @@ test('a new destination is empty, and not damaged', () => {
   const facts = ended(5, DAMAGE);
   const spec = { destination: { persistentVolumeClaim: { claimName: 'new' } } };
   const moved = planAt(7, { ...facts, spec, status: planAt(6, facts).status });
-  assert.deepEqual(moved.deleteJobs, [facts.job]);
+  assert.deepEqual(moved.deletions, [facts.job]);
   const plan = planAt(8, { spec, status: moved.status });
   assert.deepEqual(
     [plan.verification, verdictOf(plan)],
@@ -163,7 +163,7 @@ test('a verification joins the pods of its volume, and gives way to one that wai
   });
   const running = { job: JOB, pods: [mkvPodOf(JOB, { running: {} })] };
   const facts = { ...running, volumeWantedSince: NOW + 3 * MINUTE };
-  assert.deepEqual([planAt(3.5, facts).deleteJobs, planAt(4, facts).deleteJobs], [[], [JOB]]);
+  assert.deepEqual([planAt(3.5, facts).deletions, planAt(4, facts).deletions], [[], [JOB]]);
 });
 
 test('a pod that waits for something else than the volume holds up no verification', () => {

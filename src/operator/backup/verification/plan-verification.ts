@@ -68,7 +68,7 @@ export function withVerification(plan: Plan, world: World): Plan {
     ...plan,
     verification: isDue && mayStart && verification?.job === undefined ? desired : undefined,
     patches: [...(plan.patches ?? []), ...adopt(job ? [job] : [], resource)],
-    deleteJobs: [...(plan.deleteJobs ?? []), ...(job && isObsolete(job, situation) ? [job] : [])],
+    deletions: [...(plan.deletions ?? []), ...(job && isObsolete(job, situation) ? [job] : [])],
     status: {
       ...plan.status,
       ...(last && { lastVerification: last }),
