@@ -25,6 +25,7 @@ const TYPES: ReadonlyMap<string, EventInput['type']> = new Map([
   ['ClusterVersionTooLow', 'Warning'],
   ['KeyspaceNotFound', 'Warning'],
   ['RestoredEarlier', 'Warning'],
+  ['Expired', 'Warning'],
   ['InvalidSpec', 'Warning'],
   ['MissedSchedule', 'Warning'],
   ['MomentInFuture', 'Warning'],

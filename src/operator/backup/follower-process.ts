@@ -3,8 +3,7 @@
 import type { ObjectKey } from '../kube/kube-client.ts';
 import type { Pod } from '../kube/objects.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
-import { causeOf, timeOf } from './job-outcome.ts';
-import { MKV_CONTAINER } from './mkv-pod.ts';
+import { causeOf, isRunning, newestOf, timeOf } from './job-outcome.ts';
 
 export const STARTING = no('Starting', 'the pod is starting');
 
@@ -28,17 +27,11 @@ export function describeProcess(
 /** The newest pod, if its process runs. */
 export function runningPodIn(pods: readonly Pod[]): Pod | undefined {
   const pod = newestIn(pods);
-  const isRunning = pod?.status?.containerStatuses?.some(
-    ({ name, state }) => name === MKV_CONTAINER && state?.running,
-  );
-  return isRunning ? pod : undefined;
+  return pod && isRunning(pod) ? pod : undefined;
 }
 
 function newestIn(pods: readonly Pod[]): Pod | undefined {
-  return pods
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-    .sort((a, b) => timeOf(a.metadata.creationTimestamp) - timeOf(b.metadata.creationTimestamp))
-    .at(-1);
+  return newestOf(pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
 }
 
 /** The kubelet restarts the container, so only its previous state has the cause of a crash. */

@@ -27,7 +27,7 @@ const MESSAGE_LENGTH_MAX = 2_000;
 
 export function outcomeOf(job: Job, world: BackupWorld): JobOutcome {
   const { name } = job.metadata;
-  const pods = world.pods.filter((pod) => isControlledBy(pod, job));
+  const pods = podsOf(job, world);
   const success = successOf(job, pods);
   if (success !== undefined) return { state: 'succeeded', success };
   const causes = pods.flatMap((pod) => causeOf(pod, world.now) ?? []);
@@ -71,8 +71,22 @@ export function cannotStart(job: Job, world: BackupWorld): boolean {
   const outcome = outcomeOf(job, world);
   if (outcome.state !== 'active' || outcome.failure?.reason !== 'PodNotStarted') return false;
   // The failure may come from an old status, so check that no pod has started since.
-  const states = world.pods.filter((pod) => isControlledBy(pod, job)).map(stateOf);
+  const states = podsOf(job, world).map(stateOf);
   return !states.some((state) => state?.running || state?.terminated?.exitCode === 0);
+}
+
+export function podsOf(job: Job, { pods }: Pick<BackupWorld, 'pods'>): readonly Pod[] {
+  return pods.filter((pod) => isControlledBy(pod, job));
+}
+
+/** Of several with the same time, the last in the list wins. */
+export function newestOf(pods: readonly Pod[]): Pod | undefined {
+  return pods.toSorted((a, b) => timeOf(createdAt(a)) - timeOf(createdAt(b))).at(-1);
+}
+
+/** Whether mkv runs, whatever a sidecar does. */
+export function isRunning(pod: Pod): boolean {
+  return stateOf(pod)?.running !== undefined;
 }
 
 /** Kubernetes sets FailureTarget at once, and Failed only when all pods have terminated. */

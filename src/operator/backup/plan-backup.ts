@@ -2,7 +2,7 @@
 // carry over from the previous status, so they outlive their Jobs and the operator.
 
 import { messageOf } from '../../lib/kernel/error-text.ts';
-import { belongsTo, isControlledBy } from '../cluster/ownership.ts';
+import { belongsTo } from '../cluster/ownership.ts';
 import type { Job, Pod } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { hashOf } from '../objects/hash.ts';
@@ -26,6 +26,7 @@ import {
   holding,
   latest,
   outcomeOf,
+  podsOf,
   timeOf,
 } from './job-outcome.ts';
 import { LOCATION_ANNOTATION, labelsOf } from './names.ts';
@@ -190,7 +191,7 @@ function isStuck(job: Job, { resource, now }: World): boolean {
  */
 function hasLostPod(job: Job, { pods, now }: World): boolean {
   if (holding(job, 'FailureTarget') ?? holding(job, 'Complete')) return false;
-  const live = pods.filter((pod) => isControlledBy(pod, job) && pod.status?.phase !== 'Failed');
+  const live = podsOf(job, { pods }).filter((pod) => pod.status?.phase !== 'Failed');
   const isLost = ({ metadata: { deletionTimestamp } }: Pod): boolean =>
     deletionTimestamp !== undefined && now - timeOf(deletionTimestamp) >= TERMINATION_MS;
   return live.length > 0 && live.every(isLost);

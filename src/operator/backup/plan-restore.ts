@@ -28,6 +28,7 @@ import {
   type Success,
 } from './resources.ts';
 import { describeApplicable, effectOf } from './restore-effect.ts';
+import { describeExpiry, expiryConditionsOf } from './restore-expiry.ts';
 import {
   describeFutureMoment,
   hasFailedPermanently,
@@ -47,7 +48,15 @@ export function planRestore(world: World): Plan {
   const isKept =
     phase === 'Completed' || observedGeneration === (resource.metadata.generation ?? 0);
   // Discard the status of an earlier spec, because it may concern another cluster or backup.
-  return planCurrent(isKept ? world : { ...world, resource: { ...resource, status: {} } });
+  const current = isKept ? world : { ...world, resource: { ...resource, status: {} } };
+  const plan = planCurrent(current);
+  const expiry = isFinal(plan.status) ? undefined : describeExpiry(current);
+  if (expiry === undefined) return plan;
+  const job = ownWorkloadOf(world);
+  return {
+    ...planWith(current, { phase: 'Failed', complete: expiry }),
+    deletions: job ? [job] : [],
+  };
 }
 
 function planCurrent(world: World): Plan {
@@ -209,16 +218,17 @@ function waitFor(cluster: MatrixKVCluster, resource: MatrixKVRestore): Finding |
 function planWith(world: World, { complete, ...fields }: Progress): Plan {
   const { resource, now } = world;
   const applicable = describeApplicable(world);
+  const progress = { ...resource.status, ...fields };
   const findings = {
     Complete: complete,
     ...(applicable && { Applicable: applicable }),
-    ...describeUnfinished({ ...resource.status, ...fields, complete }),
+    ...describeUnfinished({ ...progress, complete }),
   };
+  const expiry = isFinal(progress) ? [] : expiryConditionsOf(world);
   const status = {
-    ...resource.status,
-    ...fields,
+    ...progress,
     observedGeneration: resource.metadata.generation ?? 0,
-    conditions: withTimes(findings, { resource, now }),
+    conditions: [...withTimes(findings, { resource, now }), ...expiry],
   };
   return { status, requeueAfterMs: isFinal(status) ? undefined : REQUEUE_BUSY_MS };
 }
@@ -229,7 +239,8 @@ function describeUnfinished({ phase, complete }: Progress): Readonly<Record<stri
   if (phase === 'Completed') return {};
   if (phase !== 'Failed') return { Reconciling: yes(reason, message) };
   const advice = '; to try again, correct the spec, or delete the resource and create it again';
-  return { Stalled: yes(reason, reason === 'RestoreFailed' ? message + advice : message) };
+  const mayRetry = reason === 'RestoreFailed' || reason === 'Expired';
+  return { Stalled: yes(reason, mayRetry ? message + advice : message) };
 }
 
 function isFinal({ phase }: RestoreStatus): boolean {

@@ -2,13 +2,12 @@
 // succeeds on a cluster that was restored from the same backup long ago, and has changed since.
 // Pods can disappear with their results, so the status records the cluster's earlier state.
 
-import { isControlledBy } from '../cluster/ownership.ts';
 import { text } from '../cluster/spec-fields.ts';
 import type { Job } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { type Finding, yes } from '../status/finding.ts';
 import type { BackupWorld } from './backup-world.ts';
-import { exitOf, timeOf } from './job-outcome.ts';
+import { exitOf, podsOf, timeOf } from './job-outcome.ts';
 import { keyspaceNameOf, type MatrixKVRestore } from './resources.ts';
 
 type World = BackupWorld<MatrixKVRestore>;
@@ -30,8 +29,8 @@ export function describeApplicable({ resource, cluster }: World): Finding | unde
 }
 
 export function effectOf(job: Job, world: World): RestoreEffect {
-  const { resource, cluster, pods } = world;
-  const exits = pods.filter((pod) => isControlledBy(pod, job)).flatMap((pod) => exitOf(pod) ?? []);
+  const { resource, cluster } = world;
+  const exits = podsOf(job, world).flatMap((pod) => exitOf(pod) ?? []);
   const outcomes = exits
     .filter(({ code, result }) => code === 0 && ('name' in result || 'outcome' in result))
     .map(({ result }) => text(result, 'outcome'));

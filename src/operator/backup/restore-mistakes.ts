@@ -5,11 +5,10 @@
 // a pod on an unreachable Node.
 
 import { formatTime, parseTime } from '../../lib/kernel/clock.ts';
-import { isControlledBy } from '../cluster/ownership.ts';
 import { part, text } from '../cluster/spec-fields.ts';
-import type { Job, Pod } from '../kube/objects.ts';
+import type { Job } from '../kube/objects.ts';
 import type { BackupWorld, ObjectPatch } from './backup-world.ts';
-import { exitOf, timeOf } from './job-outcome.ts';
+import { exitOf, newestOf, podsOf, timeOf } from './job-outcome.ts';
 import { keyspaceNameOf, type MatrixKVRestore } from './resources.ts';
 
 type World = BackupWorld<MatrixKVRestore>;
@@ -55,10 +54,7 @@ function isRejected(resource: MatrixKVRestore): boolean {
 
 /** Whether the Job's last attempt has failed in a way that the next one would repeat. */
 export function hasFailedPermanently(job: Job, world: World): boolean {
-  const pod = world.pods
-    .filter((one) => isControlledBy(one, job))
-    .sort((a, b) => createdAt(a) - createdAt(b))
-    .at(-1);
+  const pod = newestOf(podsOf(job, world));
   const exit = pod && exitOf(pod);
   if (exit === undefined || pod === undefined) return false;
   const { code: errorCode = 'NOT_FOUND', error } = exit.result;
@@ -68,7 +64,7 @@ export function hasFailedPermanently(job: Job, world: World): boolean {
   if (exit.code === EXIT_CODES.usage || PERMANENT_CODES.has(errorCode)) return true;
   // Node.js also exits with 1 when it crashes.
   if (exit.code !== EXIT_CODES.notFound || error === undefined) return false;
-  return errorCode !== 'NOT_FOUND' || createdAt(pod) >= savedBy(world);
+  return errorCode !== 'NOT_FOUND' || timeOf(pod.metadata.creationTimestamp) >= savedBy(world);
 }
 
 /** Until this time, a continuous backup that works may not have saved the moment yet. */
@@ -94,8 +90,4 @@ function whenSet(field: keyof typeof SAVE_MS, { resource, now }: World): number 
 
 function momentOf({ spec = {} }: MatrixKVRestore): number | undefined {
   return parseTime(text(spec, 'at') ?? '');
-}
-
-function createdAt({ metadata }: Pod): number {
-  return timeOf(metadata.creationTimestamp);
 }

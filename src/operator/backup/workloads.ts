@@ -128,7 +128,7 @@ function backupPod(input: BackupInput, spec: SharedBackupSpec): Omit<MkvPodInput
   return { ...input, spec, options, labels: labelsOf(resource), schedule, isReadOnly: false };
 }
 
-/** The Job has no deadline, because it blocks nothing and may wait for a Secret or a volume. */
+/** The Job has no deadline, because a large restore may take any time. */
 export function restoreJob(input: WorkloadInput, spec: RestoreSpec): KubeObject {
   const options = [
     // A retry must succeed if the previous pod was lost just after it finished the restore.

@@ -1,11 +1,10 @@
 // Builds the Job that verifies the location of a MatrixKVBackup, and reads its outcome.
 
 import { formatTime } from '../../../lib/kernel/clock.ts';
-import { isControlledBy } from '../../cluster/ownership.ts';
 import { count, HOUR_MS, list, text } from '../../cluster/spec-fields.ts';
 import { KINDS } from '../../kube/kube-client.ts';
 import type { Job, KubeObject, Pod } from '../../kube/objects.ts';
-import { causeOf, exitOf, holding, latest, missingPod, timeOf } from '../job-outcome.ts';
+import { causeOf, exitOf, holding, latest, missingPod, podsOf, timeOf } from '../job-outcome.ts';
 import { mkvPod } from '../mkv-pod.ts';
 import { LOCATION_ANNOTATION, verificationLabelsOf, verificationName } from '../names.ts';
 import { locationOf, readSharedBackupSpec, type Verification } from '../resources.ts';
@@ -58,7 +57,7 @@ export function verificationOutcomeOf(
     readonly now: number;
   },
 ): VerificationOutcome {
-  const pods = all.filter((pod) => isControlledBy(pod, job));
+  const pods = podsOf(job, { pods: all });
   const end = holding(job, 'Complete') ?? holding(job, 'FailureTarget') ?? holding(job, 'Failed');
   // The exit of mkv gives the verdict, because a sidecar keeps the Job active until its deadline.
   const {
