@@ -16,19 +16,28 @@ export type JobOutcome =
   /** While the Job is active, `failure` describes an attempt that failed or cannot start. */
   | { readonly state: 'active' | 'failed'; readonly failure: Failure | undefined };
 
+interface Exit {
+  readonly code: number;
+  readonly result: JsonObject;
+  readonly finishedAt: string | undefined;
+}
+
 type Cause = Omit<Failure, 'job'>;
 
 /** mkv exits with this code when it has written a backup that lacks some keyspaces. */
 export const INCOMPLETE_EXIT_CODE = 11;
+const SUCCESS_CODES = [0, INCOMPLETE_EXIT_CODE];
 
 /** How long a pod may wait for its image, a volume or a new Node before that is a failure. */
 export const START_MS = 120_000;
+/** How long a sidecar gets to end by itself after mkv. */
+const SIDECAR_MS = 30_000;
 const MESSAGE_LENGTH_MAX = 2_000;
 
 export function outcomeOf(job: Job, world: BackupWorld): JobOutcome {
   const { name } = job.metadata;
   const pods = podsOf(job, world);
-  const success = successOf(job, pods);
+  const success = successOf(job, { pods, now: world.now });
   if (success !== undefined) return { state: 'succeeded', success };
   const causes = pods.flatMap((pod) => causeOf(pod, world.now) ?? []);
   const previous = world.resource.status?.lastFailure;
@@ -50,20 +59,34 @@ export function outcomeOf(job: Job, world: BackupWorld): JobOutcome {
   return { state: 'failed', failure: { job: name, time, reason, message: explained } };
 }
 
-/** `PodFailurePolicy` counts as success, because its only rule matches an incomplete backup. */
-function successOf(job: Job, pods: readonly Pod[]): Success | undefined {
+function successOf(
+  job: Job,
+  { pods, now }: Pick<BackupWorld, 'pods' | 'now'>,
+): Success | undefined {
   const failed = failedCondition(job);
-  const incomplete = failed?.reason === 'PodFailurePolicy';
-  const end = incomplete ? failed : holding(job, 'Complete');
-  if (end === undefined) return undefined;
-  const code = incomplete ? INCOMPLETE_EXIT_CODE : 0;
-  const exit = pods.map((pod) => stateOf(pod)?.terminated).find((one) => one?.exitCode === code);
+  // The only rule of the failure policy matches an incomplete backup.
+  const end = failed?.reason === 'PodFailurePolicy' ? failed : holding(job, 'Complete');
+  const exit = pods
+    .map((pod) => (end ? exitOf(pod) : exitBesideSidecar(pod, now)))
+    .find((one) => one && SUCCESS_CODES.includes(one.code));
+  if (end === undefined && exit === undefined) return undefined;
+  const incomplete = end ? end === failed : exit?.code === INCOMPLETE_EXIT_CODE;
   return {
     job: job.metadata.name,
-    completedAt: end.lastTransitionTime ?? createdAt(job),
-    ...backupIn(exit?.message),
+    completedAt: end?.lastTransitionTime ?? exit?.finishedAt ?? createdAt(job),
+    ...backupIn(exit?.result ?? {}),
     ...(incomplete && { incomplete }),
   };
+}
+
+/** The state of a Job does not follow mkv if a sidecar keeps running, or fails. */
+export function exitBesideSidecar(pod: Pod, now: number): Exit | undefined {
+  const exit = hasSidecar(pod) ? exitOf(pod) : undefined;
+  return exit && now - timeOf(exit.finishedAt) >= SIDECAR_MS ? exit : undefined;
+}
+
+export function hasSidecar({ status }: Pod): boolean {
+  return status?.containerStatuses?.some(({ name }) => name !== MKV_CONTAINER) === true;
 }
 
 /** Whether the Job waits for a pod that cannot start, so that deleting it loses no work. */
@@ -92,6 +115,10 @@ export function isRunning(pod: Pod): boolean {
 /** Kubernetes sets FailureTarget at once, and Failed only when all pods have terminated. */
 function failedCondition(job: Job): Condition | undefined {
   return holding(job, 'FailureTarget') ?? holding(job, 'Failed');
+}
+
+export function hasEnded(job: Job): boolean {
+  return (holding(job, 'Complete') ?? failedCondition(job)) !== undefined;
 }
 
 export function holding(job: Job, type: string): Condition | undefined {
@@ -129,11 +156,7 @@ export function describeIncomplete({ job, name, missingKeyspaces = [] }: Success
 }
 
 /** Returns mkv's exit code and JSON result, or undefined if mkv has not exited. */
-export function exitOf(
-  pod: Pod,
-):
-  | { readonly code: number; readonly result: JsonObject; readonly finishedAt: string | undefined }
-  | undefined {
+export function exitOf(pod: Pod): Exit | undefined {
   const terminated = stateOf(pod)?.terminated;
   return (
     terminated && {
@@ -152,7 +175,7 @@ export function causeOf(pod: Pod, now: number): Cause | undefined {
     reason,
     message: message.slice(0, MESSAGE_LENGTH_MAX),
   });
-  if (running !== undefined || [0, INCOMPLETE_EXIT_CODE].includes(terminated?.exitCode ?? -1)) {
+  if (running !== undefined || SUCCESS_CODES.includes(terminated?.exitCode ?? -1)) {
     return undefined;
   }
   // The kubelet evicted or rejected the pod.
@@ -192,8 +215,7 @@ export function missingPod(
 }
 
 /** Parses mkv's JSON description of a backup. Returns `{}` if a required field is missing. */
-export function backupIn(message: string | undefined): Partial<Success> {
-  const result = parseObjectOrEmpty(message ?? '');
+export function backupIn(result: JsonObject): Partial<Success> {
   const name = text(result, 'name');
   const takenAt = parseTime(text(result, 'takenAt') ?? '');
   const oldest = parseTime(text(result, 'oldestTakenAt') ?? '');

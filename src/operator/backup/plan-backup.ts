@@ -23,6 +23,7 @@ import {
   cannotStart,
   describeIncomplete,
   describeSuccess,
+  hasEnded,
   holding,
   latest,
   outcomeOf,
@@ -41,6 +42,7 @@ import {
   statusAtLocation,
 } from './resources.ts';
 import { describeSharedLocation } from './shared-location.ts';
+import { leftoversOf } from './sidecars.ts';
 import { describeStaleness, staleAt } from './staleness.ts';
 import { backupCronJob, isOutdatedRun } from './workloads.ts';
 
@@ -98,6 +100,7 @@ export function planBackup(world: World): BackupPlan<MatrixKVBackup> {
     deletions: [
       ...superseded,
       ...jobs.filter((job) => isStuck(job, world) || hasLostPod(job, world)),
+      ...jobs.flatMap((job) => leftoversOf(job, world, resource.status?.lastBackup?.completedAt)),
     ],
     status: statusWith({
       Ready: ready,
@@ -190,7 +193,7 @@ function isStuck(job: Job, { resource, now }: World): boolean {
  * unreachable Node never does. The Job would block the schedule until its deadline.
  */
 function hasLostPod(job: Job, { pods, now }: World): boolean {
-  if (holding(job, 'FailureTarget') ?? holding(job, 'Complete')) return false;
+  if (hasEnded(job)) return false;
   const live = podsOf(job, { pods }).filter((pod) => pod.status?.phase !== 'Failed');
   const isLost = ({ metadata: { deletionTimestamp } }: Pod): boolean =>
     deletionTimestamp !== undefined && now - timeOf(deletionTimestamp) >= TERMINATION_MS;

@@ -36,6 +36,7 @@ import {
 } from './restore-mistakes.ts';
 import { receiptOf } from './restore-receipt.ts';
 import { recordedResultOf, recordResult, successIn } from './restore-record.ts';
+import { isKeptAlive, leftoversOf } from './sidecars.ts';
 import { isForSpecOf, restoreJob } from './workloads.ts';
 
 type World = BackupWorld<MatrixKVRestore>;
@@ -62,17 +63,19 @@ export function planRestore(world: World): Plan {
 function planCurrent(world: World): Plan {
   const { resource, cluster } = world;
   const { status = {} } = resource;
+  const job = ownWorkloadOf(world);
   if (isFinal(status)) {
     // An older operator may have written this status, without the conditions for kstatus.
     const { reason = 'Finished', message = '' } = conditionOf(resource, 'Complete') ?? {};
     const complete = (status.phase === 'Completed' ? yes : no)(reason, message);
+    const endedAt = status.restored?.completedAt ?? status.lastFailure?.time;
     return {
       ...planWith(world, { complete }),
       write: missingReceipt(world),
       patches: status.phase === 'Completed' ? recordResult(resource) : recordFutureMoment(world),
+      deletions: job ? leftoversOf(job, world, endedAt) : [],
     };
   }
-  const job = ownWorkloadOf(world);
   if (job !== undefined && isSuperseded(job, world)) {
     const complete = world.obstacle === '' ? REPLACING : no('Retrying', world.obstacle);
     return { ...planWith(world, { phase: 'Pending', complete }), deletions: [job] };
@@ -80,7 +83,11 @@ function planCurrent(world: World): Plan {
   if (job !== undefined) {
     const startedAt = status.startedAt ?? job.metadata.creationTimestamp;
     const progress = { ...(startedAt && { startedAt }), ...followJob(job, world) };
-    return { ...planWith(world, progress), patches: patchesOf(job, world) };
+    return {
+      ...planWith(world, progress),
+      patches: patchesOf(job, world),
+      deletions: leftoversOf(job, world, undefined),
+    };
   }
   const earlier = earlierRestore(world);
   if (earlier !== undefined) return planWith(world, earlier);
@@ -230,7 +237,8 @@ function planWith(world: World, { complete, ...fields }: Progress): Plan {
     observedGeneration: resource.metadata.generation ?? 0,
     conditions: [...withTimes(findings, { resource, now }), ...expiry],
   };
-  return { status, requeueAfterMs: isFinal(status) ? undefined : REQUEUE_BUSY_MS };
+  const isOver = isFinal(status) && !world.pods.some(isKeptAlive);
+  return { status, requeueAfterMs: isOver ? undefined : REQUEUE_BUSY_MS };
 }
 
 /** kstatus considers a resource ready unless it has the condition Reconciling or Stalled. */

@@ -444,10 +444,10 @@ for (const { status } of [jobOf(0), jobOf(0, { Failed: [1] })]) {
 test("a correction of the cluster's image replaces a restore Job only if that cannot start", () => {
   const workload = restoreJobOf();
   const world = { ...worldAt(1, { workload, pods: [NO_SECRET] }), resource: RESTORE };
-  assert.equal(planRestore(world).deletions, undefined);
+  assert.deepEqual(planRestore(world).deletions, []);
   const moved = { ...world, imageRepository: 'mirror' };
   assert.deepEqual(planRestore(moved).deletions, [workload]);
-  assert.equal(planRestore({ ...moved, pods: [podOf({ running: {} })] }).deletions, undefined);
+  assert.deepEqual(planRestore({ ...moved, pods: [podOf({ running: {} })] }).deletions, []);
 });
 
 test('a restore passes its options to mkv', () => {

@@ -29,5 +29,5 @@ export function successIn(json: string): Success | undefined {
   const record = parseObjectOrEmpty(json);
   const [job, completedAt] = [text(record, 'job'), text(record, 'completedAt')];
   if (!job || !completedAt) return undefined;
-  return { job, completedAt, ...backupIn(json) };
+  return { job, completedAt, ...backupIn(record) };
 }

@@ -63,6 +63,7 @@ suite('Backups and restores on a control plane', { skip: kube.skip || kubectl.sk
     test('foreign objects stay untouched', leaveForeignObjects);
     test('a restore waits for its cluster, survives a lost pod and runs once', restoreOnce);
     test('a restore with a mistake fails without a retry', failAtOnce);
+    test('a sidecar that never ends hides no result, and prevents no retry', outliveMkv);
     test('a time that passes while the operator is down is still a mistake', rejectFuture);
   });
 
@@ -325,6 +326,29 @@ async function failAtOnce(t: TestContext): Promise<void> {
   await run(s, 'wait', 'job/once-restore', '--for=condition=Failed');
 }
 
+async function outliveMkv(t: TestContext): Promise<void> {
+  const s = await open(t);
+  const exit = async (job: string, exitCode: number, result: object): Promise<string> => {
+    const pod = await pendingPod(s, job);
+    const finishedAt = new Date(Date.now() - 60_000).toISOString();
+    const state = { terminated: { exitCode, finishedAt, message: JSON.stringify(result) } };
+    await setState(s, pod, { phase: 'Running', state, sidecar: { running: {} } });
+    return pod.metadata.name;
+  };
+  await s.create(KINDS.backup, 'nightly', { spec: BACKUP });
+  await s.create(KINDS.restore, 'once', { spec: RESTORE });
+  await untilBackup(s, 'Scheduled');
+  await runNow(s, 'meshed');
+  await exit('meshed', 0, RESULT);
+  await untilBackup(s, 'BackupSucceeded');
+  const failed = await exit('once-restore', 3, { error: 'Timeout' });
+  await s.untilEqual(async () => (await s.names(KINDS.pod)).includes(failed), false);
+  await exit('once-restore', 0, { ...RESULT, outcome: 'restored' });
+  await untilRestore(s, 'Restored');
+  const isRun = (name: string): boolean => ['meshed', 'once-restore'].includes(name);
+  await s.untilEqual(async () => (await s.names(KINDS.job)).filter(isRun), []);
+}
+
 async function rejectFuture(t: TestContext): Promise<void> {
   const s = await Scenario.open(t, plane(), 'future');
   const spec = { ...RESTORE, keyspace: 'a', at: 'latest' };
@@ -421,7 +445,11 @@ async function endPod(s: Scenario, job: string, terminated: JsonObject): Promise
   await setState(s, await pendingPod(s, job), { phase, state: { terminated } });
 }
 
-function setState(s: Scenario, pod: KubeObject, { phase, state }: JsonObject): Promise<void> {
+function setState(
+  s: Scenario,
+  pod: KubeObject,
+  { phase, state, sidecar }: JsonObject,
+): Promise<void> {
   const container = {
     name: 'mkv',
     image: 'mkv',
@@ -430,6 +458,7 @@ function setState(s: Scenario, pod: KubeObject, { phase, state }: JsonObject): P
     restartCount: 0,
     state,
   };
-  const status = { phase, containerStatuses: [container] };
+  const others = sidecar ? [{ ...container, name: 'proxy', state: sidecar }] : [];
+  const status = { phase, containerStatuses: [container, ...others] };
   return s.patch(KINDS.pod, `${pod.metadata.name}/status`, { status });
 }

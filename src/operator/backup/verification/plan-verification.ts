@@ -12,7 +12,7 @@ import { specHashOf } from '../../objects/owned-object.ts';
 import { withTimes } from '../../status/conditions.ts';
 import { type Finding, no, unknown, yes } from '../../status/finding.ts';
 import { adopt, type BackupPlan, type BackupWorld, REQUEUE_BUSY_MS } from '../backup-world.ts';
-import { holding, timeOf } from '../job-outcome.ts';
+import { hasEnded, timeOf } from '../job-outcome.ts';
 import { LOCATION_ANNOTATION, verificationLabelsOf, verificationName } from '../names.ts';
 import {
   isContinuous,
@@ -138,8 +138,9 @@ function isObsolete(job: Job, { world, pause, desired, outcome, dueAt }: Situati
     const recordedAt = timeOf(resource.status?.lastVerification?.completedAt);
     const isRecorded = recordedAt >= timeOf(outcome.result.completedAt);
     // A sidecar keeps the volume mounted after mkv has exited.
-    const hasEnded = holding(job, 'Complete') ?? holding(job, 'Failed');
-    return isRecorded && ((desired !== undefined && now >= dueAt) || (isBlocking && !hasEnded));
+    return (
+      isRecorded && ((desired !== undefined && now >= dueAt) || (isBlocking && !hasEnded(job)))
+    );
   }
   if (pause !== undefined) return true;
   if (outcome.state === 'running') return isBlocking;
