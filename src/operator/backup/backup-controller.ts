@@ -23,7 +23,13 @@ import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import type { Finding } from '../status/finding.ts';
 import { eventsOf } from './backup-events.ts';
-import { type BackupPlan, type BackupWorld, isTenantOf, type ObjectPatch } from './backup-world.ts';
+import {
+  type BackupPlan,
+  type BackupWorld,
+  isOrphaned,
+  isTenantOf,
+  type ObjectPatch,
+} from './backup-world.ts';
 import { runningPodIn } from './follower-process.ts';
 import { usesTls } from './mkv-pod.ts';
 import {
@@ -40,6 +46,7 @@ import { nodeImageOf, pullSecretsIn } from './node-image.ts';
 import { planBackup } from './plan-backup.ts';
 import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
+import { targetNameOf } from './pool/pool-deployment.ts';
 import { type Report, readReports } from './reports/read-report.ts';
 import type { Reports } from './reports/reports.ts';
 import { isKeyspaceMissing } from './reports/saved-state.ts';
@@ -193,7 +200,7 @@ async function observe(resource: Resource, options: BackupControllerOptions): Pr
   const isSibling = (other: KubeObject): boolean =>
     other.metadata.namespace === namespace && clusterNameOf(other) === clusterNameOf(resource);
   const report = hasDeployment
-    ? await askPod(resource, { ...options, pods })
+    ? await askPod({ resource, ...observed }, options)
     : options.reports.get(resource);
   const isMissing = report !== undefined && isKeyspaceMissing(report);
   return {
@@ -219,16 +226,17 @@ async function lacksKeyspaceResource(backup: Resource, kube: KubeClient): Promis
 }
 
 async function askPod(
-  backup: Resource,
-  { pods, fetch, reports }: BackupControllerOptions & { readonly pods: readonly Pod[] },
+  world: Observed & { readonly resource: Resource },
+  { fetch, reports }: BackupControllerOptions,
 ): Promise<Report> {
+  const { resource: backup, pods } = world;
   const location = locationOf(backup);
   // The pod of an earlier destination may still run.
   const current = pods.filter(
     ({ metadata }) => (metadata.annotations?.[LOCATION_ANNOTATION] ?? location) === location,
   );
   const reportOf = await readReports(runningPodIn(current), fetch);
-  return reports.record(backup, reportOf(''));
+  return reports.record(backup, reportOf(isOrphaned(world) ? targetNameOf(backup) : ''));
 }
 
 export async function readPullSecrets(

@@ -21,6 +21,7 @@ const TYPES: ReadonlyMap<string, EventInput['type']> = new Map([
   ['KeyspacesBehind', 'Warning'],
   ['Lagging', 'Warning'],
   ['SharedLocation', 'Warning'],
+  ['AdminCertificate', 'Warning'],
   ['ClusterNotFound', 'Warning'],
   ['ClusterVersionTooLow', 'Warning'],
   ['KeyspaceNotFound', 'Warning'],

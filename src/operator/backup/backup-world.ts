@@ -88,7 +88,10 @@ export interface ObjectPatch {
 /** Polls, because no watch reports an overdue pod, or the end of a name conflict or rejection. */
 export const REQUEUE_BUSY_MS = 15_000;
 
-export function ownWorkloadOf({ workload, resource }: BackupWorld): KubeObject | undefined {
+export function ownWorkloadOf({
+  workload,
+  resource,
+}: Pick<BackupWorld, 'workload' | 'resource'>): KubeObject | undefined {
   return workload && isWorkloadOf(workload, resource) ? workload : undefined;
 }
 
@@ -140,8 +143,23 @@ export function isTenantOf(keyspace: KubeObject, resource: Resource): boolean {
   return !isCrossNamespace(keyspace) && clusterKeyOf(keyspace).name === clusterNameOf(resource);
 }
 
-function describeTenant({ resource, tenant }: BackupWorld): Finding | undefined {
+/**
+ * Whether a continuous backup has outlived its MatrixKVKeyspace, and with it its certificate. The
+ * data stays until it is deleted too, and only the cluster can tell whether to go on saving it or
+ * to let its backups expire. So the pod gets an administrator's certificate, like that of a pool.
+ */
+export function isOrphaned(
+  world: Pick<BackupWorld, 'resource' | 'cluster' | 'workload' | 'tenant'>,
+): boolean {
+  const { resource, cluster, tenant } = world;
+  const hasRun = isContinuous(resource) && ownWorkloadOf(world) !== undefined;
+  const canExpire = (cluster?.status?.clusterVersion ?? 0) >= EPOCH_VERSION;
+  return tenantNameOf(resource) !== undefined && tenant === undefined && hasRun && canExpire;
+}
+
+function describeTenant(world: BackupWorld): Finding | undefined {
+  const { resource, tenant } = world;
   const [name, cluster] = [tenantNameOf(resource), clusterNameOf(resource)];
-  if (name === undefined || (tenant && isTenantOf(tenant, resource))) return undefined;
+  if (name === undefined || tenant !== undefined || isOrphaned(world)) return undefined;
   return no('KeyspaceNotFound', `MatrixKVCluster ${cluster} has no MatrixKVKeyspace ${name}`);
 }

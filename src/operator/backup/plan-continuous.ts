@@ -8,20 +8,23 @@ import { isCovered } from '../objects/is-covered.ts';
 import { specHashOf } from '../objects/owned-object.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
-import { distanceMs, type Period } from '../status/period.ts';
+import { distanceMs, type Period, startingAt } from '../status/period.ts';
 import { isStopped } from '../status/restore-status.ts';
 import {
   type BackupPlan,
   type BackupWorld,
   blockerOf,
+  isOrphaned,
   ownWorkloadOf,
   REQUEUE_BUSY_MS,
   suspensionOf,
 } from './backup-world.ts';
 import { describeProcess, STARTING } from './follower-process.ts';
+import { usesTls } from './mkv-pod.ts';
 import { workloadName } from './names.ts';
+import { orphanDeployment } from './pool/pool-deployment.ts';
 import { NOT_STARTED } from './reports/read-report.ts';
-import { type SavedState, savedStateOf } from './reports/saved-state.ts';
+import { isKeyspaceMissing, type SavedState, savedStateOf } from './reports/saved-state.ts';
 import {
   isPooled,
   isSuspended,
@@ -29,6 +32,7 @@ import {
   type MatrixKVBackup,
   readContinuousSpec,
   statusAtLocation,
+  windowMsOf,
 } from './resources.ts';
 import { describeSharedLocation } from './shared-location.ts';
 import { CLUSTER_STOPPED } from './staleness.ts';
@@ -48,9 +52,13 @@ const DELETED = yes(
   'KeyspaceDeleted',
   'the keyspace was deleted, and its backups expire with the window',
 );
+const ORPHANED = yes(
+  'AdminCertificate',
+  "the MatrixKVKeyspace was deleted with its certificate, so the pod uses an administrator's",
+);
 
 export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
-  const { resource, report = NOT_STARTED, now } = world;
+  const { resource, cluster, report = NOT_STARTED, now } = world;
   const blocker = blockerOf(world);
   const shared = describeSharedLocation(world);
   const write = writeOf(world, { blocker, mayPrune: shared === undefined });
@@ -65,6 +73,7 @@ export function planContinuous(world: World): BackupPlan<MatrixKVBackup> {
     Stale: state.stale,
     ...(state.incomplete && { Incomplete: state.incomplete }),
     ...(shared && { PruningPaused: shared }),
+    ...(cluster && usesTls(cluster) && isOrphaned(world) && { Orphaned: ORPHANED }),
     ...(reason === 'BackupFailed' && { Stalled: yes(reason, message) }),
   };
   const restorable = periodOf(world, saved);
@@ -89,11 +98,11 @@ function writeOf(
 ): KubeObject | undefined {
   const { resource, cluster, certificatesHash = '' } = world;
   const live = ownWorkloadOf(world);
-  // A deleted MatrixKVKeyspace takes its certificate along, but its backups must still expire.
-  const hasLostTenant = blocker?.reason === 'KeyspaceNotFound' && live !== undefined;
-  if (cluster === undefined || isPooled(resource) || (blocker && !hasLostTenant)) return undefined;
+  if (cluster === undefined || isPooled(resource) || blocker !== undefined) return undefined;
   const input = { ...world, cluster, certificatesHash, mayPrune };
-  const desired = followerDeployment(input, readContinuousSpec(resource));
+  const desired = isOrphaned(world)
+    ? orphanDeployment(resource, input)
+    : followerDeployment(input, readContinuousSpec(resource));
   return live && isCovered(desired, live) ? undefined : desired;
 }
 
@@ -128,8 +137,19 @@ function processOf(world: World): Finding {
   return isRestarting ? yes('Following', poolProcess.message) : poolProcess;
 }
 
-/** A process that does not report prunes nothing, so the last known period still holds. */
-function periodOf({ resource, report }: World, { period }: SavedState): Period | undefined {
-  const shown = statusAtLocation(resource).restorable;
-  return report?.state === 'following' && distanceMs(shown, period) > REWRITE_MS ? period : shown;
+function periodOf(world: World, saved: SavedState): Period | undefined {
+  const shown = statusAtLocation(world.resource).restorable;
+  const period = saved.period ?? unreportedPeriodOf(world, shown);
+  return distanceMs(shown, period) > REWRITE_MS ? period : shown;
+}
+
+function unreportedPeriodOf(
+  { resource, report = NOT_STARTED, now }: World,
+  shown: Period | undefined,
+): Period | undefined {
+  const isFollowing = report.state === 'following';
+  // A process that does not report prunes nothing, so the last known period still holds.
+  if (!isKeyspaceMissing(report)) return isFollowing ? undefined : shown;
+  // A process that started after the deletion knows no period. It follows only if backups remain.
+  return isFollowing ? shown && startingAt(shown, now - windowMsOf(resource)) : undefined;
 }

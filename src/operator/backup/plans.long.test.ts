@@ -24,6 +24,7 @@ import {
 import { applied, clusterOf, MINUTE, NOW, worldOf } from '../testing/test-world.ts';
 import { eventsOf } from './backup-events.ts';
 import { backupGaugesOf } from './backup-gauges.ts';
+import { isTenantOf } from './backup-world.ts';
 import { labelsOf } from './names.ts';
 import { planBackup } from './plan-backup.ts';
 import { planContinuous } from './plan-continuous.ts';
@@ -354,6 +355,12 @@ for (const [situation, run, ending] of ENDINGS) {
   });
 }
 
+test('the restore of an incomplete backup reports only the fields that its CRD has', () => {
+  const pods = [exited(0, { ...GOOD, outcome: 'restored', missing: 1, missingKeyspaces: ['x'] })];
+  const { restored } = statusAfter({ before: 'empty', pods });
+  assert.deepEqual(restored, { ...GOOD, job: 'run', completedAt: at(6) });
+});
+
 function changed<T extends KubeObject>(object: T, metadata?: Partial<KubeObject['metadata']>): T {
   return { ...object, metadata: { ...object.metadata, ...metadata } };
 }
@@ -507,9 +514,11 @@ test("the backups of a keyspace get its certificate, and no administrator's", ()
   }
   const foreign = { ...TENANT, spec: { cluster: 'other' } };
   const elsewhere = { ...TENANT, spec: { cluster: 'other/demo' } };
-  for (const tenant of [undefined, foreign, elsewhere]) {
-    assert.equal(reasonOf(tenantWorld({}, { tenant }), 'Ready'), 'KeyspaceNotFound');
-  }
+  assert.deepEqual(
+    [TENANT, foreign, elsewhere].map((one) => isTenantOf(one, RESOURCE)),
+    [true, false, false],
+  );
+  assert.equal(reasonOf(tenantWorld({}, { tenant: undefined }), 'Ready'), 'KeyspaceNotFound');
 });
 
 test('an image that is too old gets no workload for a keyspace', () => {

@@ -159,6 +159,12 @@ export function readContinuousSpec(backup: MatrixKVBackup): ContinuousSpec {
   };
 }
 
+/** How long a continuous backup keeps each moment. */
+export function windowMsOf(backup: MatrixKVBackup): number {
+  const { keep, fullEveryMs } = readContinuousSpec(backup);
+  return keep * fullEveryMs;
+}
+
 export function isContinuous({ spec = {} }: Resource): boolean {
   return isObject(spec['continuous']);
 }

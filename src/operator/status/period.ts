@@ -23,6 +23,14 @@ export function toPeriod({
   };
 }
 
+/** The part from `start` on, if there is any. */
+export function startingAt(period: Period, start: number): Period | undefined {
+  const { from, gaplessFrom, until } = period;
+  if (start > (parseTime(until) ?? 0)) return undefined;
+  const later = (time: string): string => formatTime(Math.max(parseTime(time) ?? 0, start));
+  return { from: later(from), ...(gaplessFrom && { gaplessFrom: later(gaplessFrom) }), until };
+}
+
 /** A period advances all the time, so a status is rewritten only if this distance is large. */
 export function distanceMs(a: Period | undefined, b: Period | undefined): number {
   const distances = (['from', 'gaplessFrom', 'until'] as const).map((field) => {

@@ -5,21 +5,15 @@
 import { CREDENTIALS, type FollowTarget } from '../../../lib/api/follow-targets.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
-import type { MatrixKVCluster } from '../../cluster/custom-resource.ts';
 import { LABELS } from '../../cluster/names.ts';
 import { clusterNameOf } from '../../cluster/spec-fields.ts';
 import { TLS_KEYS } from '../../cluster/tls-names.ts';
 import { KINDS } from '../../kube/kube-client.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { hashOf } from '../../objects/hash.ts';
-import { locationArgument, MOUNTS, mkvPod } from '../mkv-pod.ts';
-import { poolLabelsOf } from '../names.ts';
-import {
-  type ContinuousSpec,
-  locationOf,
-  type MatrixKVBackup,
-  readContinuousSpec,
-} from '../resources.ts';
+import { locationArgument, type MkvPodInput, MOUNTS, mkvPod } from '../mkv-pod.ts';
+import { labelsOf, poolLabelsOf } from '../names.ts';
+import { isSuspended, locationOf, type MatrixKVBackup, readContinuousSpec } from '../resources.ts';
 import {
   CERTIFICATES_ANNOTATION,
   followerSpec,
@@ -33,7 +27,6 @@ const VOLUME = 'targets';
 const TARGETS_FILE = 'targets.json';
 
 export interface PoolInput extends Omit<WorkloadInput, 'resource'> {
-  readonly cluster: MatrixKVCluster;
   readonly certificatesHash: string;
 }
 
@@ -51,40 +44,53 @@ export function targetNameOf(backup: MatrixKVBackup): string {
 }
 
 export function poolDeployment(backups: readonly MatrixKVBackup[], input: PoolInput): KubeObject {
-  const { cluster, certificatesHash } = input;
+  const { cluster } = input;
   const members = backups.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  const resource = must(members[0], 'A pool has a member');
-  const name = poolNameOf(resource);
+  const name = poolNameOf(must(members[0], 'A pool has a member'));
   const labels = poolLabelsOf(name);
+  return workload(cluster, {
+    kind: KINDS.deployment,
+    name,
+    labels: { ...labels, [LABELS.follows]: cluster.metadata.name },
+    spec: followerSpec({ replicas: 1, labels, template: podOf(members, { ...input, labels }) }),
+  });
+}
+
+/** An orphaned backup keeps its Deployment, and runs in it as a pool of one. */
+export function orphanDeployment(backup: MatrixKVBackup, input: PoolInput): KubeObject {
+  const [labels, replicas] = [labelsOf(backup), isSuspended(backup) ? 0 : 1];
+  return workload(backup, {
+    kind: KINDS.deployment,
+    spec: followerSpec({ replicas, labels, template: podOf([backup], { ...input, labels }) }),
+  });
+}
+
+function podOf(
+  members: readonly MatrixKVBackup[],
+  input: PoolInput & Pick<MkvPodInput, 'labels'>,
+): JsonObject {
   const fieldPath = `metadata.annotations['${TARGETS_ANNOTATION}']`;
   const sources = [
     { downwardAPI: { items: [{ path: TARGETS_FILE, fieldRef: { fieldPath } }] } },
     ...members.flatMap(sourcesOf),
   ];
-  const template = mkvPod({
+  return mkvPod({
     ...input,
-    spec: readContinuousSpec(resource),
+    spec: readContinuousSpec(must(members[0], 'A pool has a member')),
     command: ['backup', 'follow'],
     options: [`--targets=${MOUNTS}/${VOLUME}/${TARGETS_FILE}`],
-    labels,
     annotations: {
-      [CERTIFICATES_ANNOTATION]: certificatesHash,
+      [CERTIFICATES_ANNOTATION]: input.certificatesHash,
       [TARGETS_ANNOTATION]: JSON.stringify({ targets: members.map(targetOf) }),
     },
     targets: { name: VOLUME, source: { projected: { sources } } },
     isReadOnly: false,
     isService: true,
   });
-  return workload(cluster, {
-    kind: KINDS.deployment,
-    name,
-    labels: { ...labels, [LABELS.follows]: cluster.metadata.name },
-    spec: followerSpec({ replicas: 1, labels, template }),
-  });
 }
 
 function targetOf(backup: MatrixKVBackup): FollowTarget {
-  const spec: ContinuousSpec = readContinuousSpec(backup);
+  const spec = readContinuousSpec(backup);
   const { location, encryptionKey, keyspace, keep, rate, fullEveryMs } = spec;
   const directory = `${MOUNTS}/${VOLUME}/${backup.metadata.name}`;
   const s3 = location.type === 's3' && {

@@ -11,6 +11,7 @@ import {
   settle,
 } from '../../keyspace/backed-up.ts';
 import type { MatrixKVKeyspace } from '../../keyspace/resource.ts';
+import { KINDS } from '../../kube/kube-client.ts';
 import { conditionOf } from '../../model/world.ts';
 import { withTimes } from '../../status/conditions.ts';
 import { type Finding, no, yes } from '../../status/finding.ts';
@@ -20,8 +21,10 @@ import {
   backupWorld,
   CONTINUOUS,
   mkvPodOf,
+  objectOf,
   TLS,
   VOLUME,
+  type World,
 } from '../../testing/backup-worlds.ts';
 import { clusterOf, MINUTE, NOW } from '../../testing/test-world.ts';
 import { planBackup } from '../plan-backup.ts';
@@ -30,6 +33,7 @@ import type { BackupStatus, MatrixKVBackup, Success } from '../resources.ts';
 import { keyspaceCoverageOf } from './keyspace-coverage.ts';
 import { NOT_STARTED, type Report, readReports } from './read-report.ts';
 import { Reports } from './reports.ts';
+import { isKeyspaceMissing } from './saved-state.ts';
 
 const FOLLOWER = backupOf('all', CONTINUOUS);
 const DEPLOYMENT = must(planContinuous(backupWorld(FOLLOWER)).write, 'A Deployment');
@@ -223,10 +227,15 @@ test('a schedule covers a keyspace from the first backup that can hold it', () =
 
 test('a backup that lacks a keyspace extends only the periods of the others', () => {
   const shown = coverageOf([scheduleOf([40, 60])]);
-  const lacking = (...missingKeyspaces: string[]): unknown =>
-    summary(coverageOf([scheduleOf([40, 120], { incomplete: true, missingKeyspaces })], { shown }));
+  const lacking = (...names: string[]): unknown => {
+    const missing = { missingKeyspaces: names.slice(0, 10), missingKeyspaceCount: names.length };
+    return summary(
+      coverageOf([scheduleOf([40, 120], { incomplete: true, ...missing })], { shown }),
+    );
+  };
   assert.deepEqual(lacking(TENANT), ['BackupIncomplete', { from: at(40), until: at(60) }]);
-  assert.deepEqual(lacking(...'abcdefghij'), lacking(TENANT));
+  assert.deepEqual(lacking(...'abcdefghijk'), lacking(TENANT));
+  assert.deepEqual(lacking(...'abcdefghij'), lacking('other'));
   assert.deepEqual(lacking('other'), ['ScheduledBackup', { from: at(40), until: at(120) }]);
 });
 
@@ -246,14 +255,22 @@ for (const reason of ['KeyspaceLost', 'KeyspaceNotOpen']) {
 }
 
 test('a damaged backup covers only the keyspaces that are known to be intact', () => {
-  const reasonWith = (...damagedKeyspaces: string[]): string | undefined => {
-    const lastVerification = { completedAt: at(50), damage: 'Corrupt', damagedKeyspaces };
+  const reasonWith = (...names: string[]): string | undefined => {
+    const damaged = names.length > 0 && {
+      damagedKeyspaces: names.slice(0, 10),
+      damagedKeyspaceCount: names.length,
+    };
+    const lastVerification = { completedAt: at(50), damage: 'Corrupt', ...damaged };
     const backup = { ...FOLLOWER, status: { lastVerification } };
     return coverageOf([backup], { report: following(saved(TENANT, 59)) })?.finding.reason;
   };
   assert.deepEqual(
     [reasonWith(TENANT), reasonWith(), reasonWith('other')],
     ['BackupDamaged', 'BackupDamaged', 'ContinuousBackup'],
+  );
+  assert.deepEqual(
+    [reasonWith(...'abcdefghij'), reasonWith(...'abcdefghijk')],
+    ['ContinuousBackup', 'BackupDamaged'],
   );
 });
 
@@ -299,11 +316,50 @@ test('backups of one location prune only their own, or nothing while mkv cannot 
   assert.deepEqual(planWith(17, backupOf('all', { ...VOLUME, ...CONTINUOUS })), [true, undefined]);
 });
 
-test('a continuous backup goes on after its MatrixKVKeyspace is deleted, so that it expires', () => {
+test('a continuous backup goes on without a lag alert after its MatrixKVKeyspace is deleted', () => {
   const resource = backupOf('all', { ...CONTINUOUS, keyspace: 'app' });
   const cluster = clusterOf({}, { clusterVersion: 18, tls: TLS });
-  assert.equal(planContinuous(backupWorld(resource, 0, { cluster })).write, undefined);
-  const plan = planContinuous(backupWorld(resource, 0, { cluster, workload: DEPLOYMENT }));
-  assert.match(JSON.stringify(plan.write), /"--keyspace=app".*"demo-operator"/);
-  assert.equal(conditionOf(plan, 'Ready')?.reason, 'KeyspaceNotFound');
+  const planWith = (facts: Partial<World>) =>
+    planContinuous(backupWorld(resource, 60, { cluster, ...facts }));
+  assert.equal(planWith({}).write, undefined);
+  const older = clusterOf({}, { clusterVersion: 17, tls: TLS });
+  assert.equal(planWith({ cluster: older, workload: DEPLOYMENT }).write, undefined);
+
+  const { write: workload } = planWith({ workload: DEPLOYMENT });
+  const { selector, template } = Object(workload).spec;
+  assert.deepEqual(selector, Object(DEPLOYMENT).spec.selector);
+  const { targets } = JSON.parse(template.metadata.annotations['matrixkv.io/targets']);
+  assert.partialDeepStrictEqual(targets, [{ keyspaces: ['app'], allowMissing: true, keep: 7 }]);
+  const reasonsWith = (report: Report): unknown => {
+    const plan = planWith({
+      workload,
+      pods: [POD],
+      report,
+      lacksKeyspaceResource: isKeyspaceMissing(report),
+    });
+    return ['Ready', 'Stale', 'Orphaned'].map((type) => conditionOf(plan, type)?.reason).join(' ');
+  };
+  assert.equal(reasonsWith(following(saved('app', 9))), 'Following Following AdminCertificate');
+  assert.equal(
+    reasonsWith(following(saved('app', 9, GONE))),
+    'KeyspaceDeleted KeyspaceDeleted AdminCertificate',
+  );
+
+  const tenant = { ...objectOf(KINDS.keyspace, 'app'), spec: { cluster: 'demo' } };
+  const returned = JSON.stringify(planWith({ workload, tenant }).write);
+  assert.deepEqual([/"app-etcd"/.test(returned), /demo-operator/.test(returned)], [true, false]);
+});
+
+test('the period of a deleted keyspace outlives a restart of the pod, and ends with its backups', () => {
+  const resource = { ...FOLLOWER, status: statusWith(following(saved('a', 9))) };
+  const periodAt = (minutes: number, report: Report) =>
+    planContinuous(backupWorld(resource, minutes, { workload: DEPLOYMENT, pods: [POD], report }))
+      .status.restorable;
+  const restarted = following({ name: 'a', ...GONE });
+  assert.deepEqual(periodAt(60, restarted), resource.status.restorable);
+  assert.equal(periodAt(7 * 60 + 10, restarted), undefined);
+  assert.equal(
+    periodAt(60, { state: 'failing', problem: GONE.problem, isMissing: true }),
+    undefined,
+  );
 });

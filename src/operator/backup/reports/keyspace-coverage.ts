@@ -2,21 +2,20 @@
 // cluster. Pure. A tenant reads them, so every message is a constant: none names a backup, a
 // location or another keyspace.
 
-import { formatTime } from '../../../lib/kernel/clock.ts';
 import type { BackedUp } from '../../keyspace/backed-up.ts';
 import type { MatrixKVKeyspace } from '../../keyspace/resource.ts';
 import { storedNameOf } from '../../keyspace/stored-name.ts';
 import { conditionOf } from '../../model/world.ts';
 import { type Finding, no, unknown, yes } from '../../status/finding.ts';
-import { type Period, toPeriod } from '../../status/period.ts';
+import { type Period, startingAt, toPeriod } from '../../status/period.ts';
 import { timeOf } from '../job-outcome.ts';
 import {
   isContinuous,
   isSuspended,
   keyspaceNameOf,
   type MatrixKVBackup,
-  readContinuousSpec,
   verifyEveryMsOf,
+  windowMsOf,
 } from '../resources.ts';
 import type { Report } from './read-report.ts';
 import { isBehind } from './saved-state.ts';
@@ -83,8 +82,7 @@ function ofFollower(
     return { finding: isCurrent ? CONTINUOUS : STALE, period: toPeriod(saved.period) };
   }
   // The backups of a keyspace that is gone expire with the window.
-  const { keep, fullEveryMs } = readContinuousSpec(backup);
-  const period = last && startingAt(last, now - keep * fullEveryMs);
+  const period = last && startingAt(last, now - windowMsOf(backup));
   return { finding: period ? STALE : AWAITING, period };
 }
 
@@ -130,13 +128,6 @@ function isDamaged(backup: MatrixKVBackup, name: string): boolean {
   const { damage, damagedKeyspaces: names = [] } = backup.status?.lastVerification ?? {};
   if (damage === undefined || verifyEveryMsOf(backup) === 0) return false;
   return names.includes(name) || names.length === 0 || names.length >= LISTED_MAX;
-}
-
-function startingAt(period: Period, start: number): Period | undefined {
-  if (start > timeOf(period.until)) return undefined;
-  const later = (time: string): string => formatTime(Math.max(timeOf(time), start));
-  const { from, gaplessFrom, until } = period;
-  return { from: later(from), ...(gaplessFrom && { gaplessFrom: later(gaplessFrom) }), until };
 }
 
 function unionOf(periods: readonly Period[]): Period | undefined {
