@@ -91,7 +91,7 @@ spec:
                         prefix:
                           type: string
                           maxLength: 512
-                          description: The folder in the bucket, such as prod/demo. Each schedule needs its own.
+                          description: The folder in the bucket, such as prod/demo.
                           x-kubernetes-validations:
                             - rule: self.matches('^[^/]+(/[^/]+)*/?$') && !self.matches('(^|/)[.][.]?(/|$)')
                               message: 'must be a relative path such as prod/demo, without . or .. segments'
@@ -139,7 +139,7 @@ spec:
                         path:
                           type: string
                           maxLength: 512
-                          description: The directory on the volume, such as prod/demo. Each schedule needs its own.
+                          description: The directory on the volume, such as prod/demo.
                           x-kubernetes-validations:
                             - rule: self.matches('^[^/]+(/[^/]+)*/?$') && !self.matches('(^|/)[.][.]?(/|$)')
                               message: 'must be a relative path such as prod/demo, without . or .. segments'

@@ -9,7 +9,7 @@ import { CliError } from '../exit-codes.ts';
 
 /** Kubernetes truncates a termination message, which would leave invalid JSON. */
 const RESULT_BYTES_MAX = 2_000;
-const MISSING_NAMES_MAX = 10;
+const NAMES_MAX = 10;
 
 export interface CommandResult {
   /** Of a restore that had finished earlier, at most the backup's name may be known. */
@@ -34,7 +34,7 @@ export async function withResultFile<Result extends CommandResult>(
   const summary = { name, backupId, takenAt: takenAt && formatTime(takenAt), keys, sizeBytes };
   const missing = keyspace === undefined && {
     missing: names?.length,
-    missingKeyspaces: names?.slice(0, MISSING_NAMES_MAX),
+    missingKeyspaces: names && firstNames(names),
     missingNativeKeys: result.backup.missingNativeKeys,
   };
   const restored = keyspace && { revision: keyspace.revision, restoredKeys: keyspace.keys };
@@ -67,6 +67,11 @@ export async function reportingFailure<Result>(
     await writeResult(path, { error, code }).catch(() => {});
     throw thrown;
   }
+}
+
+/** As many as fit into a result, which must also give their number. */
+export function firstNames(names: Iterable<string>): readonly string[] {
+  return [...names].slice(0, NAMES_MAX);
 }
 
 /** Shortens `error` until the line fits. */

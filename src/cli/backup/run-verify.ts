@@ -5,12 +5,10 @@ import { type Findings, verifyLocation } from '../../lib/backup/verify-location.
 import { counted } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { reportingFailure, writeResult } from './result-file.ts';
+import { firstNames, reportingFailure, writeResult } from './result-file.ts';
 import { type StorageOptions, scheduleOf } from './storage-options.ts';
 import { withStorage } from './storage-session.ts';
 import { backupToJson, describeContent, describeKeyspace, unreadableToJson } from './summaries.ts';
-
-const DAMAGED_NAMES_MAX = 10;
 
 interface VerifyOptions extends StorageOptions {
   readonly backup?: string;
@@ -34,14 +32,14 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
   );
   const damaged = new Set(failed.flatMap(({ keyspaces = [] }) => keyspaces));
   const checked = intact.flatMap(({ keyspaceContents = [] }) => keyspaceContents);
+  // Otherwise the damage may concern any keyspace.
+  const isAttributed = failed.every(({ keyspaces }) => keyspaces);
   await writeResult(options.resultFile, {
     verified: intact.length + failed.length,
     keyspaces: new Set([...damaged, ...checked.map(({ name }) => name)]).size,
     damaged: failed.length,
-    // Names none if the damage may concern any.
-    damagedKeyspaces: failed.every(({ keyspaces }) => keyspaces)
-      ? [...damaged].slice(0, DAMAGED_NAMES_MAX)
-      : [],
+    damagedKeyspaces: isAttributed ? firstNames(damaged) : [],
+    damagedKeyspaceCount: isAttributed ? damaged.size : undefined,
     error: failed[0]?.error.text,
   });
   if (options.output === 'json') {

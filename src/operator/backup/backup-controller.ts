@@ -17,7 +17,7 @@ import {
   type ObjectKey,
 } from '../kube/kube-client.ts';
 import { keyOf, parseKey } from '../kube/object-key.ts';
-import type { ConfigMap, KubeObject, Pod, Secret } from '../kube/objects.ts';
+import type { ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
 import { kindOf } from '../kube/resource-paths.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';

@@ -75,7 +75,7 @@ function successOf(
     job: job.metadata.name,
     completedAt: end?.lastTransitionTime ?? exit?.finishedAt ?? createdAt(job),
     ...backupIn(exit?.result ?? {}),
-    ...(incomplete && { incomplete }),
+    ...(incomplete && { incomplete, ...missingIn(exit?.result ?? {}) }),
   };
 }
 
@@ -221,7 +221,6 @@ export function backupIn(result: JsonObject): Partial<Success> {
   const oldest = parseTime(text(result, 'oldestTakenAt') ?? '');
   const keys = count(result, 'restoredKeys') ?? count(result, 'keys');
   const [sizeBytes, revision] = [count(result, 'sizeBytes'), count(result, 'revision')];
-  const missingKeyspaces = list(result, 'missingKeyspaces').map(String);
   if (name === undefined || takenAt === undefined) return {};
   if (keys === undefined || sizeBytes === undefined) return {};
   return {
@@ -231,7 +230,15 @@ export function backupIn(result: JsonObject): Partial<Success> {
     keys,
     sizeBytes,
     ...(revision !== undefined && { revision }),
+  };
+}
+
+function missingIn(result: JsonObject): Partial<Success> {
+  if (text(result, 'name') === undefined) return {};
+  const missingKeyspaces = list(result, 'missingKeyspaces').map(String);
+  return {
     ...(missingKeyspaces.length > 0 && { missingKeyspaces }),
+    missingKeyspaceCount: count(result, 'missing') ?? missingKeyspaces.length,
   };
 }
 

@@ -475,12 +475,16 @@ test('an incomplete backup counts as taken, and is reported until a complete one
   const jobs = [jobOf(60, { FailureTarget: [61, 'PodFailurePolicy'] })];
   const world = worldAt(62, {
     jobs,
-    pods: [exited(11, { ...GOOD, missingKeyspaces: ['x', 'y'] })],
+    pods: [exited(11, { ...GOOD, missing: 12, missingKeyspaces: ['x', 'y'] })],
   });
   const { status } = planBackup(world);
   assert.deepEqual(
-    [status.lastBackup?.missingKeyspaces, status.lastFailure],
-    [['x', 'y'], undefined],
+    [
+      status.lastBackup?.missingKeyspaces,
+      status.lastBackup?.missingKeyspaceCount,
+      status.lastFailure,
+    ],
+    [['x', 'y'], 12, undefined],
   );
   assert.match(JSON.stringify(eventsOf(world.resource, status)), /"BackupIncomplete".*read: x, y"/);
   const gauges = backupGaugesOf({ namespace: 'kv', name: 'nightly' }, status);

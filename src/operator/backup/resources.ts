@@ -93,6 +93,7 @@ export interface Success {
   readonly incomplete?: boolean;
   /** The names of the first few missing keyspaces. */
   readonly missingKeyspaces?: readonly string[];
+  readonly missingKeyspaceCount?: number;
   /** The revision to which a keyspace was restored. */
   readonly revision?: number;
 }
@@ -113,6 +114,8 @@ export interface Verification {
   readonly damage?: string;
   /** The names of the first few damaged keyspaces. */
   readonly damagedKeyspaces?: readonly string[];
+  /** Absent if the damage may concern any keyspace. */
+  readonly damagedKeyspaceCount?: number;
 }
 
 interface CommonStatus {

@@ -35,7 +35,13 @@ test('verify reports a damaged keyspace that is not the newest, and delete erase
   for (const name of await readdir(join(location, 'chunks')))
     await rm(join(location, 'chunks', name), { recursive: true });
   assert.equal((await node.mkv(['backup', 'verify', location, '--result-file', file])).code, 5);
-  const expected = { verified: 2, keyspaces: 2, damaged: 1, damagedKeyspaces: ['a'] };
+  const expected = {
+    verified: 2,
+    keyspaces: 2,
+    damaged: 1,
+    damagedKeyspaces: ['a'],
+    damagedKeyspaceCount: 1,
+  };
   assert.partialDeepStrictEqual(JSON.parse(await readFile(file, 'utf8')), expected);
 
   assert.equal((await node.mkv(['backup', 'delete', location])).code, 2);

@@ -330,6 +330,7 @@ spec:
                     sizeBytes: {type: integer, format: int64, description: The size of the backup.}
                     incomplete: {type: boolean, description: The backup lacks native keys or keyspaces that could not be read.}
                     missingKeyspaces: {type: array, maxItems: 10, items: {type: string, maxLength: 253}, description: The first ten missing keyspaces.}
+                    missingKeyspaceCount: {type: integer, format: int64, description: The number of missing keyspaces.}
                 lastFailure:
                   type: object
                   description: The most recent failure. It stays after a later success. A continuous backup has none.
@@ -355,6 +356,7 @@ spec:
                     keyspaces: {type: integer, format: int64, description: The number of keyspaces that it verified.}
                     damage: {type: string, maxLength: 32768, description: The first problem. Absent if the destination is intact.}
                     damagedKeyspaces: {type: array, maxItems: 10, items: {type: string, maxLength: 253}, description: The first ten damaged keyspaces.}
+                    damagedKeyspaceCount: {type: integer, format: int64, description: The number of damaged keyspaces. Absent if the damage may concern any.}
                 nextVerificationAt: {type: string, format: date-time, description: When the next verification is due.}
                 conditions:
                   type: array
@@ -366,7 +368,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Stale, Verified, Stalled after a failure, Incomplete while some data is not saved, or PruningPaused.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Stale, Verified, Stalled after a failure, Incomplete while some data is not saved, PruningPaused, or Orphaned after the deletion of its MatrixKVKeyspace.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

@@ -91,7 +91,7 @@ spec:
                         prefix:
                           type: string
                           maxLength: 512
-                          description: The folder in the bucket, such as prod/demo. Each schedule needs its own.
+                          description: The folder in the bucket, such as prod/demo.
                           x-kubernetes-validations:
                             - rule: self.matches('^[^/]+(/[^/]+)*/?$') && !self.matches('(^|/)[.][.]?(/|$)')
                               message: 'must be a relative path such as prod/demo, without . or .. segments'
@@ -139,7 +139,7 @@ spec:
                         path:
                           type: string
                           maxLength: 512
-                          description: The directory on the volume, such as prod/demo. Each schedule needs its own.
+                          description: The directory on the volume, such as prod/demo.
                           x-kubernetes-validations:
                             - rule: self.matches('^[^/]+(/[^/]+)*/?$') && !self.matches('(^|/)[.][.]?(/|$)')
                               message: 'must be a relative path such as prod/demo, without . or .. segments'
@@ -185,7 +185,7 @@ spec:
                     - rule: self.matches('^([a-z0-9][-a-z0-9]*/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                       message: 'must be the name of a keyspace, or NAMESPACE/NAME of a MatrixKVKeyspace'
                 # No default, because that would change the spec of existing resources, and replace their Jobs.
-                replace: {type: boolean, description: 'Replaces the content of the keyspace if it exists. Its settings, Service and certificates stay.'}
+                replace: {type: boolean, description: 'Replaces the content of the keyspace if it exists. Its settings, Service and certificates stay. Such a restore fails if no pod runs for 30 minutes.'}
                 at:
                   type: string
                   maxLength: 40
@@ -297,7 +297,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Complete, Reconciling until the restore ends, Stalled after a failure, or Applicable once the cluster was seen unrestored.'}
+                      type: {type: string, maxLength: 316, description: 'Complete, Reconciling until the restore ends, Stalled after a failure, Expiring while a restore with replace waits for a pod, or Applicable once the cluster was seen unrestored.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

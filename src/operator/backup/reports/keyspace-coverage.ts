@@ -20,8 +20,6 @@ import {
 import type { Report } from './read-report.ts';
 import { isBehind } from './saved-state.ts';
 
-/** The result files of mkv list at most this many keyspaces. */
-const LISTED_MAX = 10;
 /** The reasons of Ready with which a backup leaves the keyspace out, and is still complete. */
 const ABSENT: ReadonlySet<unknown> = new Set(['KeyspaceLost', 'KeyspaceNotOpen']);
 
@@ -89,9 +87,8 @@ function ofFollower(
 function ofSchedule(backup: MatrixKVBackup, { keyspace }: CoverageInput): BackedUp {
   const { lastBackup, restorable } = backup.status ?? {};
   if (restorable === undefined || lastBackup === undefined) return { finding: AWAITING };
-  const { incomplete = false, missingKeyspaces: missing = [], name } = lastBackup;
-  const isListComplete = name !== undefined && missing.length < LISTED_MAX;
-  const isLacking = incomplete && (!isListComplete || missing.includes(storedNameOf(keyspace)));
+  const { incomplete, missingKeyspaces: names, missingKeyspaceCount: count } = lastBackup;
+  const isLacking = incomplete && mayBeAmong(storedNameOf(keyspace), { names, count });
   const isOfCluster = keyspaceNameOf(backup) === undefined;
   const since = isOfCluster ? existsSince(keyspace) : 0;
   const shown = keyspace.status?.restorable;
@@ -125,9 +122,23 @@ function existsSince(keyspace: MatrixKVKeyspace): number {
 }
 
 function isDamaged(backup: MatrixKVBackup, name: string): boolean {
-  const { damage, damagedKeyspaces: names = [] } = backup.status?.lastVerification ?? {};
-  if (damage === undefined || verifyEveryMsOf(backup) === 0) return false;
-  return names.includes(name) || names.length === 0 || names.length >= LISTED_MAX;
+  const {
+    damage,
+    damagedKeyspaces: names,
+    damagedKeyspaceCount: count,
+  } = backup.status?.lastVerification ?? {};
+  return damage !== undefined && verifyEveryMsOf(backup) > 0 && mayBeAmong(name, { names, count });
+}
+
+/** A status names only the first keyspaces. Without their number, any may be affected. */
+function mayBeAmong(
+  name: string,
+  {
+    names = [],
+    count = Infinity,
+  }: { readonly names: readonly string[] | undefined; readonly count: number | undefined },
+): boolean {
+  return names.includes(name) || count > names.length;
 }
 
 function unionOf(periods: readonly Period[]): Period | undefined {

@@ -22,7 +22,13 @@ type Facts = Partial<VerificationWorld> & {
 
 const DAY = 24 * 60;
 const BACKED_UP = { lastBackup: { job: 'first', completedAt: at(0) } };
-const DAMAGE = { verified: 3, damaged: 1, damagedKeyspaces: ['a'], error: 'Bad hash' };
+const DAMAGE = {
+  verified: 3,
+  damaged: 1,
+  damagedKeyspaces: ['a'],
+  damagedKeyspaceCount: 1,
+  error: 'Bad hash',
+};
 
 function planAt(minutes: number, facts: Facts = {}): Plan {
   const { status = BACKED_UP, spec, clusterVersion = 18 } = facts;
@@ -114,7 +120,10 @@ test('a failed verification is retried, and stays failed until it has a result',
 
 test('damage stays until a verification succeeds, which deleting the Job starts', () => {
   const { status } = planAt(6, ended(5, DAMAGE));
-  assert.deepEqual(status.lastVerification?.damagedKeyspaces, ['a']);
+  assert.partialDeepStrictEqual(status.lastVerification, {
+    damagedKeyspaces: ['a'],
+    damagedKeyspaceCount: 1,
+  });
   assert.ok(planAt(7, { status }).verification);
   assert.equal(verdictOf(planAt(9, { ...ended(3, {}, 8), status })), 'False Damaged');
   assert.equal(verdictOf(planAt(9, { ...ended(0, {}, 8), status })), 'True Intact');

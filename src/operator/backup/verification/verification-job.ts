@@ -76,6 +76,7 @@ export function verificationOutcomeOf(
   if (end?.type === 'Complete' || (endedAt !== undefined && (code === 0 || isDamaged))) {
     const [backups, keyspaces] = [count(result, 'verified'), count(result, 'keyspaces')];
     const damagedKeyspaces = list(result, 'damagedKeyspaces').map(String);
+    const damagedKeyspaceCount = count(result, 'damagedKeyspaceCount');
     return {
       state: 'finished',
       result: {
@@ -84,6 +85,7 @@ export function verificationOutcomeOf(
         ...(keyspaces !== undefined && { keyspaces }),
         ...(isDamaged && { damage: error ?? `see the log of Job ${job.metadata.name}` }),
         ...(damagedKeyspaces.length > 0 && { damagedKeyspaces }),
+        ...(damagedKeyspaceCount ? { damagedKeyspaceCount } : {}),
       },
     };
   }
