@@ -12,14 +12,11 @@ import { keyOf } from '../../kube/object-key.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { isCovered } from '../../objects/is-covered.ts';
 import { type Finding, no } from '../../status/finding.ts';
-import {
-  type BackupControllerOptions,
-  hashCertificates,
-  isRejection,
-  readPullSecrets,
-} from '../backup-controller.ts';
+import type { BackupControllerOptions } from '../backup-controller.ts';
 import { describeProcess, runningPodIn, STARTING } from '../follower-process.ts';
 import { POOL, poolLabelsOf, selectorFor } from '../names.ts';
+import { hashCertificates, readPullSecrets } from '../observe-resource.ts';
+import { rejectionOf } from '../rejection.ts';
 import { NOT_STARTED, type Report, readReports } from '../reports/read-report.ts';
 import { savedStateOf } from '../reports/saved-state.ts';
 import { isPooled, isSuspended, type MatrixKVBackup } from '../resources.ts';
@@ -137,6 +134,5 @@ function isPoolOf(deployment: KubeObject, cluster: MatrixKVCluster): boolean {
 }
 
 function describeRejection(error: unknown): Finding {
-  if (!isRejection(error)) throw error;
-  return no('Retrying', error.message);
+  return no('Retrying', rejectionOf(error));
 }
