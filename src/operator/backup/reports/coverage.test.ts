@@ -155,6 +155,18 @@ test('a report outlasts a restart of its pod for two minutes, but no failure', (
   assert.equal(reports.record(FOLLOWER, { state: 'failing', problem: 'Denied' }).state, 'failing');
 });
 
+test('a report that the operator cannot refresh stops counting after five minutes', (t) => {
+  const clock = new SystemClock();
+  const now = t.mock.method(clock, 'now', () => 0);
+  const reports = new Reports(clock);
+  reports.record(FOLLOWER, following(saved('a', 9)));
+  const stateAt = (minutes: number): string | undefined => {
+    now.mock.mockImplementation(() => minutes * MINUTE);
+    return reports.get(FOLLOWER)?.state;
+  };
+  assert.deepEqual([stateAt(4), stateAt(5)], ['following', 'unreachable']);
+});
+
 /** A keyspace of another namespace, which has been ready since minute 30. */
 function keyspaceOf(shown?: BackedUp, ready: Finding = yes('Available', '')): MatrixKVKeyspace {
   const metadata = { name: 'app', namespace: 'team-a' };

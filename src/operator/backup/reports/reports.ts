@@ -9,6 +9,12 @@ import type { Report } from './read-report.ts';
 
 /** A report outlasts a restart of its pod, which would otherwise rewrite every keyspace twice. */
 const GRACE_MS = 120_000;
+/** A reconcile that keeps failing must not leave every keyspace reported as saved. */
+const AGE_MS_MAX = 300_000;
+const OUTDATED: Report = {
+  state: 'unreachable',
+  problem: 'the operator has not been able to ask the pod',
+};
 
 interface Entry {
   readonly subject: string;
@@ -26,7 +32,8 @@ export class Reports {
 
   /** Undefined if this operator has not asked the backup's pod yet. */
   get(backup: MatrixKVBackup): Report | undefined {
-    return this.#entryOf(backup)?.report;
+    const entry = this.#entryOf(backup);
+    return entry && (this.#clock.now() - entry.at < AGE_MS_MAX ? entry.report : OUTDATED);
   }
 
   /** Returns the report that counts from now on. */
