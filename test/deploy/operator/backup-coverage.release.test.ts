@@ -56,7 +56,7 @@ test("tenants' own backups share a pod, and report what is saved and intact", {
     await mkdir(join(mounts, path), { recursive: true });
     await writeFile(join(mounts, path, 'key'), key);
   }
-  await runPool(t, bench);
+  await runPool(t, bench, '4ns-team-a');
   const failed = await backup('b', 'Ready', 'BackupFailed');
   assert.match(conditionOf(failed, 'Ready')?.message ?? '', /Cannot use the key file/);
   await backedUp('b', 'AwaitingFirstBackup');
@@ -91,6 +91,35 @@ test("tenants' own backups share a pod, and report what is saved and intact", {
   assert.equal((await backedUp('a', 'NoBackup')).status?.restorable, undefined);
 });
 
+test('a backup outlives its MatrixKVKeyspace, and then its keyspace, without a lag', {
+  skip: kube.skip,
+}, async (t) => {
+  const bench = await start(t);
+  const { s, node, mounts } = bench;
+  const backup = (type: string, reason: string) =>
+    untilReason(s, { kind: KINDS.backup, name: 'own', type, reason });
+  await s.create(KINDS.keyspace, 'own', { spec: { cluster: 'demo' } });
+  await untilReason(s, { kind: KINDS.keyspace, name: 'own', type: 'Ready', reason: 'Available' });
+  const destination = { persistentVolumeClaim: { claimName: 'backups' } };
+  const spec = { cluster: 'demo', keyspace: 'own', continuous: {}, destination };
+  await s.create(KINDS.backup, 'own', { spec });
+  await backup('Ready', 'Starting');
+  await s.delete(KINDS.keyspace, 'own');
+  await backup('Orphaned', 'AdminCertificate');
+  await mkdir(join(mounts, 'targets'));
+  await runPool(t, bench, 'own');
+  await backup('Ready', 'Following');
+
+  await node.ok(['keyspace', 'delete', 'own', '--yes']);
+  const read = async (path: string): Promise<string> => (await fetch(s.follower + path)).text();
+  await s.untilEqual(async () => (await read('/coverage')).includes('isMissing'), true);
+  assert.match(await read('/metrics'), /lag_seconds\{keyspace="own"\} 0$/m);
+  // A change spares the test the minute until the next poll.
+  await s.patch(KINDS.backup, 'own', { metadata: { labels: { poll: 'now' } } });
+  const { status } = await backup('Stale', 'KeyspaceDeleted');
+  assert.ok(status?.restorable);
+});
+
 async function start(t: TestContext): Promise<Bench & { readonly team: Scenario }> {
   const definitions = [KINDS.backup, KINDS.restore, KINDS.keyspace].map(async ({ plural }) =>
     parse(await readFile(join(import.meta.dirname, `../../../deploy/crds/${plural}.yaml`), 'utf8')),
@@ -110,8 +139,12 @@ async function start(t: TestContext): Promise<Bench & { readonly team: Scenario 
   return { s, team, node, mounts };
 }
 
-async function runPool(t: TestContext, { s, node, mounts }: Bench): Promise<void> {
-  await node.ok(['set', 'key', 'value', '--keyspace', '4ns-team-a']);
+async function runPool(
+  t: TestContext,
+  { s, node, mounts }: Bench,
+  keyspace: string,
+): Promise<void> {
+  await node.ok(['set', 'key', 'value', '--keyspace', keyspace]);
   const [deployment, ...others] = await s.list(KINDS.deployment);
   assert.deepEqual(others, []);
   const { template } = Object(deployment).spec;
