@@ -26,10 +26,10 @@ for (const [title, plan, keptByPrune, keptByCreate] of [
     inWorld(
       async (world) => {
         const names = await backUp(world, plan);
-        const kept = async (options: { created?: string[]; isDryRun?: boolean }) =>
+        const kept = async (options: { created?: string; isDryRun?: boolean }) =>
           (await world.prune(options)).kept.map(({ name }) => names.indexOf(name));
         assert.deepEqual(await kept({ isDryRun: true }), keptByPrune);
-        assert.deepEqual(await kept({ created: names.at(-1) }), keptByCreate);
+        assert.deepEqual(await kept({ created: names.at(-1) ?? '' }), keptByCreate);
         assert.equal(/mkv backup delete/.test(world.notices.join()), keptByCreate.length > 1);
         for (const index of keptByCreate) await world.verify(names[index]);
       },
