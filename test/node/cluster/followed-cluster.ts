@@ -38,12 +38,23 @@ export async function startFollowed(t: TestContext) {
     },
     read: (query, limit) => context.changes.read(query, limit),
   };
+  // A rollback restarts the node, whose service a running follower must then use.
+  const keyspaces = new Proxy(context.keyspaces, {
+    get: (_, method) => Reflect.get(context.keyspaces, method).bind(context.keyspaces),
+  });
   await world.create('k', { retentionMs: 0 });
 
   const follow = async (options: Partial<FollowOptions> = {}) => {
     const stopper = new AbortController();
     const defaults = { only: ['k'], fullEveryMs: DAY_MS, signal: stopper.signal };
-    const backup = new ContinuousBackup({ ...context, clock, changes, ...defaults, ...options });
+    const backup = new ContinuousBackup({
+      ...context,
+      clock,
+      changes,
+      keyspaces,
+      ...defaults,
+      ...options,
+    });
     const ended = backup.run();
     const stop = (): Promise<void> => {
       stopper.abort();

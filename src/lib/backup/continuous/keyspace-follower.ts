@@ -10,6 +10,7 @@ import { notify } from '../context.ts';
 import type { FollowedBase } from '../format/base.ts';
 import { newTimelineId, type Timeline } from '../format/object-names.ts';
 import { isContinuous } from '../format/segment.ts';
+import { findDeletion } from '../location/timelines.ts';
 import { callOptions } from '../tasks/retried-call.ts';
 import type { Slots } from '../tasks/slots.ts';
 import type { Coverage } from './coverage.ts';
@@ -108,11 +109,11 @@ export class KeyspaceFollower {
   /** The backups of the timeline to continue, oldest first. Another follower may have begun it. */
   #bases(): readonly FollowedBase[] {
     const { head } = this.#marks;
-    const bases = this.#context.fullBackups
-      .basesOf(this.#name, head)
-      .filter(({ historyId }) => head === undefined || historyId === head.historyId);
-    const newest = bases.at(-1)?.timelineId;
-    return newest === this.#ended ? [] : bases.filter(({ timelineId }) => timelineId === newest);
+    const bases = this.#context.fullBackups.basesOf(this.#name, head);
+    const { timelineId, historyId } = bases.at(-1) ?? {};
+    // A keyspace that a rollback has brought back must get the newest timeline again.
+    if (timelineId === this.#ended || (head && historyId !== head.historyId)) return [];
+    return bases.filter((base) => base.timelineId === timelineId);
   }
 
   /** The open writer, unless the keyspace or the location has changed since it was checked. */
@@ -212,11 +213,14 @@ export class KeyspaceFollower {
     }
     this.#context.followedTime.pass(end.followedMs);
     this.#saved = { ...end, timelineId: timeline.timelineId };
+    const wasDeleted = (await findDeletion(this.#context, bases.at(-1) ?? timeline)) !== undefined;
     // The head must be newer than the end, which another follower may have written.
     await this.#takeMark();
     const { head, era } = this.#marks;
     if (this.#tasks.mark.failure || head?.historyId !== timeline.historyId) return false;
-    if (!continues(head, end.lineage)) return this.#leave(timeline, 'the cluster was rolled back');
+    if (wasDeleted || !continues(head, end.lineage)) {
+      return this.#leave(timeline, 'the cluster was rolled back');
+    }
     const lastAt = Math.max(end.mark.at, ...bases.map(({ at }) => at));
     const { steadyClock } = this.#context;
     if (steadyClock.isSet && lastAt > steadyClock.now() + MARK_DISTANCE_MS_MAX) {

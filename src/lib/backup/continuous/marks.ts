@@ -7,7 +7,7 @@ import {
   type KeyspaceHead,
 } from '../../api/keyspace/change-service.ts';
 import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { hasCode, MatrixError } from '../../kernel/errors.ts';
 import type { BackupContext } from '../context.ts';
 import { readConfig } from '../create/copy-keyspace.ts';
 import type { KeyspaceConfig } from '../format/keyspace-config.ts';
@@ -52,6 +52,7 @@ export class Marks {
   #config: Pick<SeenMark, 'config' | 'configTag'> | undefined;
   #steps: number;
   #hasJumped = true;
+  #wasMissing = false;
 
   constructor(context: MarksContext, name: string) {
     this.#context = context;
@@ -64,7 +65,10 @@ export class Marks {
   async take(): Promise<void> {
     const { clock, steadyClock } = this.#context;
     const startedAt = clock.now();
-    const head = await this.#readHead();
+    const head = await this.#readHead().catch((error: unknown) => {
+      this.#wasMissing ||= hasCode(error, 'NOT_FOUND');
+      throw error;
+    });
     const at = await steadyClock.label({ startedAt, endedAt: clock.now(), nodeTime: head.at });
     const { steps } = steadyClock;
     if (head.configTag !== this.#config?.configTag) await this.#learnConfig(head);
@@ -101,7 +105,9 @@ export class Marks {
 
   #advance(head: Head, steps: number): void {
     const previous = this.head ?? head;
-    const hasJumped = !descendsFrom(head, previous) || (this.head && steps !== this.#steps);
+    const hasJumped =
+      this.#wasMissing || !descendsFrom(head, previous) || (this.head && steps !== this.#steps);
+    this.#wasMissing = false;
     if (hasJumped) [this.unsaved, this.#hasJumped] = [[], true];
     if (hasJumped || head.epochs.at(-1)?.id !== previous.epochs.at(-1)?.id) this.era += 1;
     if (head.revision !== previous.revision || head.configTag !== previous.configTag) {
