@@ -52,8 +52,8 @@ spec:
               description: What to restore, and into which cluster. A change replaces the Job, also after a failure. Immutable once the restore has completed.
               required: [cluster, source]
               x-kubernetes-validations:
-                - rule: has(self.keyspace) || !(has(self.__as__) || has(self.replace) || has(self.at) || has(self.atRevision))
-                  message: 'must have keyspace to use as, replace, at or atRevision'
+                - rule: has(self.keyspace) || !(has(self.__as__) || has(self.replace) || (has(self.at) && self.at != 'latest') || has(self.atRevision))
+                  message: 'must have keyspace to use as, replace, atRevision, or at with a time'
                 - rule: '!has(self.at) || !has(self.atRevision)'
                   message: 'must not have both at and atRevision'
                 - rule: '!has(self.keyspace) || !(has(self.versionsAbove) || self.skipUsers)'
@@ -189,7 +189,7 @@ spec:
                 at:
                   type: string
                   maxLength: 40
-                  description: Returns the keyspace to this time, such as "2027-01-03T12:30:00Z", or to latest. It needs a continuous backup, and a time in the future fails the restore. Without at, atRevision and backup, everything that was saved is restored.
+                  description: Returns the keyspace to this time, such as "2027-01-03T12:30:00Z", or to latest. It needs a continuous backup, and a time in the future fails the restore. Without at, atRevision and backup, everything that was saved is restored. With backup, latest adds the later changes, also to the keyspaces of a whole cluster.
                   x-kubernetes-validations:
                     - rule: self.matches('^(latest|[0-9]{4}-[0-9]{2}-[0-9]{2}T[0-9]{2}:[0-9]{2}:[0-9]{2}([.][0-9]+)?(Z|[-+][0-9]{2}:[0-9]{2}))$')
                       message: 'must be a time with its zone, such as "2027-01-03T12:30:00Z", or latest'

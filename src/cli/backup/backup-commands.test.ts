@@ -81,6 +81,7 @@ test('wrong options are usage errors', async () => {
     [['restore', directory, '--prefix', 'a', '--skip-users'], /cannot be used with/],
     [['restore', directory, '--prefix', 'a', '--keyspace', 'k'], /cannot be used with/],
     [['restore', directory, '--as', 'k'], /--as needs --keyspace/],
+    [['restore', directory, '--at', '2027-01-01T00:00:00Z'], /--at needs --keyspace/],
     [['restore', directory, '--keyspace', 'k', '--as', 'K'], /keyspace name must have/],
   ];
   for (const [args, message] of cases) {

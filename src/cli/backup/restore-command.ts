@@ -43,7 +43,7 @@ export function addRestoreCommand(program: Command, context: CommandContext): vo
     .addOption(
       new Option(
         '--at <time>',
-        'with --keyspace, return to this RFC 3339 time, or to `latest`',
+        'with --keyspace, return to this RFC 3339 time; `latest` adds all saved changes to --backup',
       ).argParser(parseAt),
     )
     .addOption(

@@ -22,6 +22,7 @@ import { backupToJson, describeContent, describeMissing } from './summaries.ts';
 
 interface RestoreOptions extends StorageOptions {
   readonly backup?: string;
+  readonly at?: number | 'latest';
   readonly versionsAbove?: number;
   readonly skipUsers?: boolean;
   readonly skipIfRestored?: boolean;
@@ -34,7 +35,6 @@ interface RestoreOptions extends StorageOptions {
 
 const KEYSPACE_FLAGS = {
   as: '--as',
-  at: '--at',
   atRevision: '--at-revision',
   replace: '--replace',
   restoreId: '--restore-id',
@@ -46,6 +46,9 @@ export async function runRestore(options: RestoreOptions, context: CommandContex
     if (keyspace !== undefined) return await restoreOneKeyspace({ ...options, keyspace }, context);
     for (const [option, flag] of Object.entries(KEYSPACE_FLAGS)) {
       if (option in options) throw usageError(`${flag} needs --keyspace`);
+    }
+    if (options.at !== undefined && (options.at !== 'latest' || prefix !== undefined)) {
+      throw usageError('--at needs --keyspace, except for --at latest with a whole cluster');
     }
     if (prefix === '' && options.overwrite === true) {
       throw usageError('The prefix is empty, so --overwrite would replace every key');
@@ -118,6 +121,7 @@ async function restore(session: StorageSession, destination: Destination): Promi
       // Clusters in different networks can have the same endpoints, or the same id.
       target: [clusterId, ...destination.endpoints.toSorted()].join(),
       name: options.backup,
+      isLatest: options.at === 'latest',
       versionsAbove: options.versionsAbove,
       skipUsers: options.skipUsers === true,
       skipIfRestored: options.skipIfRestored === true,

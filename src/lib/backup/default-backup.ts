@@ -39,7 +39,9 @@ export async function defaultBackupName(
     const preferred = await preferredClusterId?.();
     candidates = newest.filter(({ clusterId }) => clusterId === preferred);
     if (candidates.length === 0 || hasSeveralClusters(candidates)) {
-      const text = `${location} holds backups of several clusters: choose one with --backup. The newest of each: ${newest.map(describe).join(', ')}`;
+      const isFollowed = backups.some(({ continuous }) => continuous !== undefined);
+      const latest = isFollowed ? ", and add --at latest for the keyspaces' later changes" : '';
+      const text = `${location} holds backups of several clusters: choose one with --backup${latest}. The newest of each: ${newest.map(describe).join(', ')}`;
       throw invalid(text);
     }
   }

@@ -581,6 +581,11 @@ function rollbackArgs(resource: MatrixKVRestore): readonly string[] {
   return Object(write).spec.template.spec.containers[0].args;
 }
 
+test('the restore of a cluster can add the later changes to a named backup', () => {
+  const args = rollbackArgs({ ...RESTORE, spec: { ...SPEC, backup: 'b', at: 'latest' } });
+  assert.match(args.join(' '), /--backup=b --at=latest/);
+});
+
 test('the id of a keyspace restore follows its name and its moment, but not its uid or pod', () => {
   const args = rollbackArgs(ROLLBACK);
   assert.match(

@@ -65,6 +65,7 @@ export interface ContinuousSpec extends SharedBackupSpec {
 
 export interface RestoreSpec extends CommonSpec {
   readonly backup: string | undefined;
+  readonly at: string | undefined;
   readonly versionsAbove: number | undefined;
   readonly skipsUsers: boolean;
   /** Undefined for the restore of a cluster. */
@@ -75,7 +76,6 @@ export interface KeyspaceChoice {
   readonly name: string;
   readonly as: string | undefined;
   readonly replaces: boolean;
-  readonly at: string | undefined;
   readonly atRevision: number | undefined;
 }
 
@@ -218,6 +218,7 @@ export function readRestoreSpec(restore: MatrixKVRestore): RestoreSpec {
   return {
     ...readCommonSpec(spec, 'source'),
     backup: text(spec, 'backup'),
+    at: text(spec, 'at'),
     versionsAbove: count(spec, 'versionsAbove'),
     skipsUsers: spec['skipUsers'] === true,
     keyspace: readKeyspaceChoice(restore),
@@ -232,7 +233,6 @@ function readKeyspaceChoice(restore: MatrixKVRestore): KeyspaceChoice | undefine
     name,
     as: storedNameAt(restore, 'as'),
     replaces: spec['replace'] === true,
-    at: text(spec, 'at'),
     atRevision: count(spec, 'atRevision'),
   };
 }

@@ -137,6 +137,7 @@ export function restoreJob(input: WorkloadInput, spec: RestoreSpec): KubeObject 
     ...option('versions-above', spec.versionsAbove),
     ...(spec.skipsUsers ? ['--skip-users'] : []),
     ...keyspaceOptions(input.resource, spec),
+    ...option('at', spec.at),
   ];
   const labels = labelsOf(input.resource);
   const command = ['restore'];
@@ -155,7 +156,6 @@ function keyspaceOptions(resource: Resource, { keyspace }: RestoreSpec): readonl
     `--restore-id=${restoreIdOf(resource)}`,
     ...option('as', keyspace.as),
     ...(keyspace.replaces ? ['--replace'] : []),
-    ...option('at', keyspace.at),
     ...option('at-revision', keyspace.atRevision),
   ];
 }

@@ -65,7 +65,7 @@ export const REJECTED: readonly (readonly [change: JsonObject, message: RegExp])
 export const REJECTED_RESTORES: typeof REJECTED = [
   [{ as: 'copy' }, /must have keyspace/],
   [{ replace: true }, /must have keyspace/],
-  [{ at: 'latest' }, /must have keyspace/],
+  [{ at: '2027-01-03T12:30:00Z' }, /must have keyspace/],
   [{ atRevision: 7 }, /must have keyspace/],
   [{ keyspace: 'a', at: 'latest', atRevision: 7 }, /both at and atRevision/],
   [{ keyspace: 'a', at: '2027-01-03T12:30:00' }, /spec.at.*with its zone/],

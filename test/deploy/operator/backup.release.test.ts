@@ -101,6 +101,7 @@ async function validate(t: TestContext): Promise<void> {
   for (const [change, message] of REJECTED) {
     assert.match(await dryRun(KINDS.backup, { ...BACKUP, ...change }), message);
   }
+  assert.equal(await dryRun(KINDS.restore, { ...RESTORE, at: 'latest' }), '');
   for (const [change, message] of REJECTED_RESTORES) {
     assert.match(await dryRun(KINDS.restore, { ...RESTORE, ...change }), message);
   }

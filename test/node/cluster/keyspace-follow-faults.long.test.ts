@@ -113,6 +113,37 @@ test('a rollback of the volumes starts a new timeline, even if the revisions pas
   assert.deepEqual((await cluster.settle(verifyLocation(world.context))).failed, []);
 });
 
+for (const undone of ['deletion', 'new keyspace']) {
+  for (const isFollowed of [true, false]) {
+    test(`a ${undone} that a rollback has undone does not count (followed: ${isFollowed})`, async (t) => {
+      const world = await startFollowed(t);
+      const { follow, write, cluster, store } = world;
+      await world.remove('k');
+      await world.backUp();
+      await world.create('k');
+      let follower = await follow({ keep: 7 });
+      await write('shared');
+      const rollBack = world.copyVolumes();
+      await world.remove('k');
+      if (undone === 'new keyspace') {
+        await world.create('k');
+        await write('undone');
+      }
+      await cluster.run(2 * SAVED_MS);
+      if (!isFollowed) await follower.stop();
+      await rollBack();
+      if (!isFollowed) follower = await follow({ keep: 7 });
+      await cluster.run(2 * SAVED_MS);
+      await follower.stop();
+
+      const empty = await startBackups({ store, wallTime: TIME + DAY_MS }, { awaitsRestore: true });
+      await empty.restore();
+      assert.deepEqual(await empty.phases(), ['k open']);
+      assert.deepEqual(await empty.pairs(), ['key=shared']);
+    });
+  }
+}
+
 test('a late upload from before a rollback fails a restore instead of mixing', async (t) => {
   const world = await startFollowed(t);
   const { follow, restored, store, objects, cluster } = world;
@@ -170,6 +201,25 @@ test('a restore without a moment has every saved change, also that of a cluster'
     [await named.phases(), await named.pairs()],
     [['k open'], ['key=in the backup']],
   );
+});
+
+test('a backup of a cluster chooses whose latest state is restored', async (t) => {
+  const world = await startFollowed(t);
+  const { follow, write, restored, store } = world;
+  const earlier = await startBackups({ store, wallTime: TIME }, {}, { seed: 2 });
+  await earlier.create('k');
+  await earlier.backUp();
+  await world.cluster.run(MINUTE_MS);
+  const follower = await follow();
+  const { name } = (await world.backUp()).backup;
+  await write('changed');
+  await follower.stop();
+
+  const empty = await startBackups({ store, wallTime: TIME + DAY_MS }, { awaitsRestore: true });
+  await assert.rejects(empty.restore(), { text: /--backup, and add --at latest/ });
+  await empty.restore({ name, isLatest: true });
+  assert.deepEqual(await empty.pairs(), ['key=changed']);
+  assert.equal(await restored({ name, moment: 'latest' }), 'key=changed');
 });
 
 test('a keyspace that was created again is not replaced with its own empty backup', async (t) => {

@@ -59,6 +59,8 @@ export interface NodeClusterOptions {
   readonly wireOf?: (wire: Wire, name: string) => Wire;
   /** A node that starts with only a record that its disk lost synced writes. */
   readonly forgetful?: string;
+  /** Clusters with the same seed have the same instance id. */
+  readonly seed?: number;
   /** Overrides the usual settings at each start of a node. */
   readonly configOf?: (name: string) => Partial<NodeConfig>;
 }
@@ -77,12 +79,13 @@ export class NodeCluster {
   readonly cutShards = new Set<number>();
   readonly #names: readonly string[];
   readonly #options: NodeClusterOptions;
-  readonly #random = new SeededRandom(1);
+  readonly #random: SeededRandom;
   readonly #network: MemoryNetwork;
 
   private constructor(nodes: number, options: NodeClusterOptions) {
     this.#names = Array.from({ length: nodes }, (_, index) => `n${index + 1}`);
     this.#options = options;
+    this.#random = new SeededRandom(options.seed ?? 1);
     this.#network = new MemoryNetwork({
       clock: new SimulatedClock({ scheduler: this.scheduler }),
       policy: (path) =>

@@ -22,6 +22,8 @@ const SEARCHES_MAX = 4;
 interface Job extends BackupContext {
   /** The backup that the user has named, whose keyspaces are then taken as they are. */
   readonly name?: string | undefined;
+  /** Updates the keyspaces of a named backup too. */
+  readonly isLatest?: boolean;
   readonly keyspaces?: KeyspaceService | undefined;
   readonly manifest: Manifest;
 }
@@ -33,7 +35,7 @@ export async function chooseKeyspaces(
 ): Promise<ImportAt[]> {
   const { summary, keyspaces } = job.manifest;
   const begun = isResumed ? await findBegun(job) : new Map<string, Choice>();
-  const listing = job.name === undefined ? await listBackups(job) : undefined;
+  const listing = job.name === undefined || job.isLatest ? await listBackups(job) : undefined;
   const elsewhere = new Set(listing && (await keyspacesElsewhere(job, listing)));
   const items = new Set([...keyspaces.map(({ name }) => name), ...elsewhere, ...begun.keys()]);
   const imports: ImportAt[] = [];
@@ -105,8 +107,14 @@ async function findNewer(
     return undefined;
   }
   if (!existed) {
-    const deletion = latest.moment && (await findDeletion(job, latest.moment.base));
-    if (latest.at < summary.takenAt || deletion !== undefined) return undefined;
+    if (latest.at < summary.takenAt) return undefined;
+    if (latest.moment && (await findDeletion(job, latest.moment.base)) !== undefined) {
+      notify(
+        job,
+        `Leaving out keyspace ${keyspace}, which was deleted after ${formatTime(latest.at)}`,
+      );
+      return undefined;
+    }
   }
   if (latest.name !== summary.name) {
     const changes = latest.moment === undefined ? '' : ' and its changes';

@@ -7,9 +7,9 @@ import { formatTime } from '../../kernel/clock.ts';
 import { invalid } from '../../kernel/errors.ts';
 import type { BackupContext } from '../context.ts';
 import { basesOf } from '../format/base.ts';
-import type { BackupList } from '../list-backups.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
+import type { LatestQuery } from '../timeline/find-latest.ts';
 
 /**
  * Fails if the location has an earlier keyspace of that name, and the newest one had no keys at
@@ -17,14 +17,13 @@ import { callWithRetries } from '../tasks/retried-call.ts';
  */
 export async function checkNotRecreated(
   context: BackupContext & { readonly changes: ChangeService; readonly keyspace: string },
-  {
-    listing,
-    existing,
-  }: { readonly listing: BackupList; readonly existing: KeyspaceStatus | undefined },
+  { listing, cluster, existing }: LatestQuery & { readonly existing: KeyspaceStatus | undefined },
 ): Promise<void> {
   const { keyspace } = context;
   const bases = basesOf(listing.backups)
-    .filter(({ name }) => name === keyspace)
+    .filter(
+      ({ name, backup }) => name === keyspace && (!cluster || mayBeSameCluster(backup, cluster)),
+    )
     .sort((a, b) => a.at - b.at);
   const newest = bases.at(-1);
   const earlier = bases.findLast(

@@ -34,6 +34,8 @@ export interface RestoreOptions extends BackupContext {
    * keyspace then gets the latest state that the location has.
    */
   readonly name?: string | undefined;
+  /** Gives the keyspaces their latest state with a named backup too. */
+  readonly isLatest?: boolean;
   readonly restore: RestoreService;
   /** Required if the backup has keyspaces. */
   readonly keyspaces?: KeyspaceService;

@@ -132,8 +132,11 @@ async function find(
     return { name: found.base.backup.name, moment: found };
   }
   const listing = await listBackups(options);
-  if (name === undefined) await checkNotRecreated(options, { listing, existing });
-  const latest = await findLatest(options, { ...options, listing });
+  // No changes continue the backup of a whole cluster, so it only chooses that cluster.
+  const cluster = listing.backups.find((one) => one.name === name && !one.onlyKeyspaces);
+  const query = { ...options, listing, ...(cluster && { cluster, name: undefined }) };
+  if (query.name === undefined) await checkNotRecreated(options, { ...query, existing });
+  const latest = await findLatest(options, query);
   if (moment === undefined || latest.isFollowed) return latest;
   const subject = `keyspace ${keyspace}${name === undefined ? '' : ` after backup ${name}`}`;
   const text = `${store.location} has no changes of ${subject}. They continue only the backups of \`mkv backup follow\`: omit ${name === undefined ? '--at' : '--at or --backup'}`;
