@@ -145,7 +145,8 @@ run reuses its chunks. With authentication, it needs the permission admin.
 With --keyspace, the backup holds nothing else, no write waits, and the permission for that keyspace
 is enough.
 
-Without --schedule, runs with the same --keep count as one schedule.
+Without --schedule, runs with the same --keep count as one schedule. A backup with neither option
+stays until \`mkv backup prune\` or \`mkv backup delete\` removes it.
 
 If a keyspace cannot be read, the backup holds everything else, and the exit code is 11.
 

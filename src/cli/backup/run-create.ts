@@ -5,7 +5,7 @@ import type { BackupOptions, BackupResult } from '../../lib/backup/create/backup
 import { createBackup } from '../../lib/backup/create/create-backup.ts';
 import { createKeyspaceBackup } from '../../lib/backup/create/create-keyspace-backup.ts';
 import type { BackupSummary } from '../../lib/backup/format/manifest.ts';
-import { defaultScheduleOf } from '../../lib/backup/format/manifest-owner.ts';
+import { defaultScheduleOf, UNSCHEDULED } from '../../lib/backup/format/manifest-owner.ts';
 import { type PruneResult, pruneBackups } from '../../lib/backup/prune-backups.ts';
 import { mayBeSameCluster } from '../../lib/backup/retention/cluster-instances.ts';
 import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
@@ -40,7 +40,7 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
   const { terminal } = context;
   const { keep } = options;
   const { backup } = await withResultFile(options.resultFile, async () => {
-    const schedule = scheduleOf(options, context) ?? defaultScheduleOf(keep);
+    const schedule = scheduleOf(options, context) ?? defaultScheduleOf(keep) ?? UNSCHEDULED;
     const target = await endpointsOf(options, context);
     const invocation = { options, context, label: 'Backing up', creates: true };
     return await withStorage(invocation, async (session) => {

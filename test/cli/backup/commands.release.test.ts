@@ -119,7 +119,7 @@ describe('backup to a directory', () => {
   });
 
   test('a second backup uploads nothing, and --keep prunes the first', async () => {
-    const first = await live.json(['backup', 'create', location]);
+    const first = await live.json(['backup', 'create', location, '--keep=1']);
     assert.equal(first['keys'], backedUp.size);
     const file = join(root, 'result.json');
     backup = await live.json([

@@ -55,7 +55,8 @@ test('a keyspace returns to the moment before a delete', async (t) => {
 
   const retried = [...restore, '--restore-id', 'job', '--skip-if-restored'];
   await node.ok(retried);
-  await node.ok(['backup', 'create', location, '--keyspace', 'default', '--keep', '1']);
+  await node.ok(['backup', 'create', location, '--keyspace', 'default']);
+  await node.ok(['backup', 'prune', location, '--keep', '1']);
   assert.match(await node.ok([...retried, '--result-file', resultFile]), /^Already restored/);
   assert.deepEqual(JSON.parse(await readFile(resultFile, 'utf8')), {
     name: result.name,

@@ -29,6 +29,19 @@ test('schedules with different names or --keep do not prune each other', async (
   assert.equal((await node.mkv(['backup', 'create', location, '--schedule=ü'])).code, 2);
 });
 
+test('a backup without --keep belongs to no schedule, and only `prune` deletes it', async () => {
+  const location = join(directory, 'manual');
+  const run = async (command: string, ...flags: string[]) =>
+    JSON.parse(await node.ok(['backup', command, location, ...flags, '-o', 'json']));
+  const nightly = await run('create', '--keep=2');
+  const manual = [(await run('create')).name, (await run('create')).name];
+  assert.deepEqual((await run('create', '--keep=2')).pruned.deleted, []);
+  assert.deepEqual((await run('create', '--keep=2')).pruned.deleted, [nightly.name]);
+  assert.deepEqual((await run('prune', '--keep=2')).deleted, []);
+  const { deleted, kept } = await run('prune', '--keep=1');
+  assert.deepEqual([deleted[0], kept[0], kept.length], [...manual, 2]);
+});
+
 test('verify reports a damaged keyspace that is not the newest, and delete erases it', async () => {
   const [location, file] = [join(directory, 'tenants'), join(directory, 'result')];
   for (const name of ['a', 'b']) await node.ok(['backup', 'create', location, '--keyspace', name]);

@@ -51,7 +51,7 @@ async function backUp(clusterId: string, ...options: readonly string[]): Promise
 
 test('create --keep prunes only its own cluster, and prune covers all', async () => {
   const lost = [await backUp('lost'), await backUp('lost')];
-  await backUp(LIVE);
+  await backUp(LIVE, '--keep=1');
   const newest = await backUp(LIVE, '--keep=1');
   const { kept, deleted } = await json('backup', 'prune', location, '--keep=1');
   assert.deepEqual({ kept, deleted }, { kept: [lost[1], newest], deleted: [lost[0]] });

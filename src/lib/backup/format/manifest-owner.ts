@@ -35,6 +35,9 @@ export interface Continuity {
   readonly epochs?: readonly Epoch[] | undefined;
 }
 
+/** The owner of the backups that `create` takes without a schedule or a retention. */
+export const UNSCHEDULED = 'unscheduled';
+
 /** Names a schedule after its retention, in which two schedules of a location usually differ. */
 export function defaultScheduleOf(
   keep: number | undefined,
@@ -48,7 +51,7 @@ export function defaultScheduleOf(
 
 /** Whether no user has named the backup's schedule. */
 export function isUnnamed({ schedule }: Owner): boolean {
-  return schedule === undefined || /^keep-\d+s?$/.test(schedule);
+  return schedule === undefined || schedule === UNSCHEDULED || /^keep-\d+s?$/.test(schedule);
 }
 
 export function isScheduleName(text: string): boolean {

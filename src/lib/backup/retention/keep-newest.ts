@@ -3,12 +3,12 @@
 import type { BackupContext } from '../context.ts';
 import { continuedBy } from '../format/base.ts';
 import type { BackupSummary, Manifest } from '../format/manifest.ts';
-import { defaultScheduleOf, isUnnamed } from '../format/manifest-owner.ts';
+import { defaultScheduleOf, isUnnamed, UNSCHEDULED } from '../format/manifest-owner.ts';
 import type { Timeline } from '../format/object-names.ts';
 import { listBackups } from '../list-backups.ts';
 import { isIntact, listChunks } from '../location/chunks.ts';
 import { InstanceGroups } from './cluster-instances.ts';
-import { noteOtherSchedules } from './other-schedules.ts';
+import { noteOtherSchedules, unknownSchedule } from './other-schedules.ts';
 import { Surplus, type SurplusOptions } from './surplus.ts';
 import { findExpired, seriesIn } from './window.ts';
 
@@ -25,16 +25,25 @@ export async function keepNewest(
 ): Promise<{ isObsolete(manifest: Manifest): boolean; finish(): void }> {
   const { keep, schedule, created } = options;
   const isContinued = continuedBy(created ? timelines : []);
-  // A backup that no schedule has taken counts for one without a name, unless changes continue it.
+  const backups = created ? [] : (await listBackups(options)).backups;
+  // Older releases recorded no schedule, so their backups count for the unnamed one that follows
+  // them, unless changes continue them.
+  const byCount = defaultScheduleOf(keep);
+  const isCounting = created || schedule || backups.some((one) => one.schedule === byCount);
+  const heir = isCounting ? byCount : UNSCHEDULED;
   const ownerOf = (backup: BackupSummary): string | undefined =>
-    backup.schedule ?? (isContinued(backup) ? undefined : defaultScheduleOf(keep));
+    backup.schedule ?? (isContinued(backup) ? undefined : heir);
   const isOwn = (backup: BackupSummary): boolean => {
     if (schedule !== undefined) return ownerOf(backup) === schedule;
     // The window of a follower with --keep is its own business, unless the user names it.
     return backup.continuous ? backup.schedule === undefined : isUnnamed(backup);
   };
-  const followed = created ? [] : (await listBackups(options)).backups.filter(isOwn);
-  const expired = new Set(await findExpired(options, seriesIn(followed, keep)));
+  const own = backups.filter(isOwn);
+  // Without any backup, a prune still deletes the chunks of failed ones.
+  if (schedule !== undefined && own.length === 0 && backups.length > 0) {
+    throw unknownSchedule(options, { schedule, backups });
+  }
+  const expired = new Set(await findExpired(options, seriesIn(own, keep)));
   const stored = await listChunks(options);
   const instances = new InstanceGroups();
   const surplus = new Surplus(options);
