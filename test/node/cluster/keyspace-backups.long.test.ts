@@ -225,11 +225,3 @@ test('a prune keeps the chunks of keyspaces, and deletes those that no backup ne
   }
   await source.cluster.settle(verifyBackup(source.context));
 });
-
-test('a cluster whose keyspace was rolled back cannot displace the newer backups', async () => {
-  // It has the same seed, and so the same instance id.
-  const earlier = await start(BACKUP_TIME + 600_000);
-  await earlier.native.put('native', 'value');
-  await earlier.create('k');
-  await assert.rejects(earlier.backUp(), { text: /recreated or rolled back/ });
-});

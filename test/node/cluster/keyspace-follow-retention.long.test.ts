@@ -133,3 +133,22 @@ test('an interrupted erasure leaves nothing after its second run', async (t) => 
   await erase();
   assert.deepEqual(objects(/./), []);
 });
+
+test('a rolled-back keyspace is backed up, and its undone writes outlast that backup', async (t) => {
+  const world = await startFollowed(t);
+  const take = async (): Promise<string[]> => {
+    const { name } = (await world.backUpOnly(['k'])).backup;
+    return (await world.prune({ created: name })).deleted.map((one) => one.name);
+  };
+  const rollBack = world.copyVolumes();
+  await world.write('undone');
+  const undone = (await world.backUpOnly(['k'])).backup.name;
+  await rollBack();
+  const { clock } = world.cluster.member('n4');
+  clock.setWall(world.now() - clock.wallNow());
+  assert.deepEqual(await take(), []);
+  assert.match(world.notices.join(), new RegExp(`older than in backup ${undone}`));
+  await world.write('new');
+  assert.ok(!(await take()).includes(undone));
+  assert.ok((await take()).includes(undone));
+});

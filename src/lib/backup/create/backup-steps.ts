@@ -103,12 +103,6 @@ export function withLockedLocation<Result>(
   });
 }
 
-/** A cluster whose disks were rolled back keeps its instance id, and would displace newer data. */
-export function rolledBack({ name, clusterId }: BackupSummary): MatrixError {
-  const text = `The data of cluster ${clusterId} is older than in backup ${name}, so the cluster was recreated or rolled back: restore that backup, or use another location`;
-  return new MatrixError('PRECONDITION_FAILED', text);
-}
-
 /** All backups of a location must share one key, because a prune must read every manifest. */
 export function checkSameKey(
   { store, key }: BackupContext,

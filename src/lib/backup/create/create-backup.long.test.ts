@@ -149,14 +149,14 @@ describe('createBackup()', () => {
       { key: KEY },
     ));
 
-  it('rejects a cluster whose disks were rolled back, because its backups would displace newer data', () =>
+  it('backs up a cluster whose disks were rolled back, and does not prune the undone writes at once', () =>
     inWorld(async (world) => {
-      await world.create();
-      const { snapshots } = world.newCluster();
-      for (const isFull of [false, true]) {
-        await assert.rejects(world.create({ snapshots, isFull }), { text: /older than in backup/ });
-      }
-      assert.equal(world.names('backups/').length, 1);
+      const undone = (await world.create()).backup.name;
+      const { name } = (await world.create({ snapshots: world.newCluster().snapshots })).backup;
+      assert.match(world.notices.join(), new RegExp(`older than in backup ${undone}`));
+      assert.deepEqual((await world.prune({ created: name })).deleted, []);
+      assert.deepEqual(await world.restored(name), []);
+      assert.deepEqual(await world.restored(undone), world.cluster.entries());
     }));
 
   it("rejects a snapshot whose time is far from the storage's, before it uploads anything", () =>

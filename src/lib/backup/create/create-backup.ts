@@ -1,19 +1,18 @@
 // Backs up a cluster: one snapshot of the native keys, and then each keyspace that can be read.
 
 import type { ChangeService } from '../../api/keyspace/change-service.ts';
-import type { KeyspaceService, KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
-import type { ClusterSnapshot } from '../api/snapshot-service.ts';
+import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
 import { notify, startProgress } from '../context.ts';
-import { chunksOf, type Manifest } from '../format/manifest.ts';
+import { chunksOf } from '../format/manifest.ts';
 import { sizeOf } from '../location/chunks.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { isAhead, noteRollback } from '../retention/undone-writes.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import {
   type BackupOptions,
   type BackupResult,
   type LockedLocation,
   manifestOf,
-  rolledBack,
   withLockedLocation,
 } from './backup-steps.ts';
 import { copyKeyspace } from './copy-keyspace.ts';
@@ -83,7 +82,9 @@ async function copyCluster(
         call: async (call) => (await service?.survey(call)) ?? { keyspaces: [], unavailable: [] },
       });
       const listed = survey.keyspaces;
-      if (earlier !== undefined) checkSameHistory({ snapshot, listed }, earlier);
+      if (earlier && isAhead(earlier, { shards: snapshot.shards, keyspaces: listed })) {
+        noteRollback(options, earlier.summary);
+      }
       const previous = options.isFull === true ? undefined : earlier;
       if (previous !== undefined) copy.uploader.trust(chunksOf(previous));
       const keyspaceBytes = listed.reduce((sum, { liveBytes }) => sum + liveBytes, 0);
@@ -116,17 +117,4 @@ async function copyOnlyKeyspaces(
   if (result === undefined) throw error;
   notify(options, `${error.text}. Saved only the keyspaces`);
   return { ...result, pauseMs: 0, skippedShards: 0 };
-}
-
-function checkSameHistory(
-  { snapshot, listed }: { snapshot: ClusterSnapshot; listed: readonly KeyspaceStatus[] },
-  earlier: Manifest,
-): void {
-  const highest = (shards: readonly { readonly lastVersion: number }[]): number =>
-    shards.reduce((max, { lastVersion }) => Math.max(max, lastVersion), 0);
-  // A revision never decreases, even if its keyspace is deleted and created again.
-  const revisions = new Map(earlier.keyspaces.map(({ name, revision }) => [name, revision]));
-  const isBehind = listed.some(({ name, revision }) => revision < (revisions.get(name) ?? 0));
-  if (isBehind || highest(snapshot.shards) < highest(earlier.shards))
-    throw rolledBack(earlier.summary);
 }

@@ -15,6 +15,7 @@ import type { BackupKeyspace } from '../format/manifest-body.ts';
 import type { Owner } from '../format/manifest-owner.ts';
 import type { Scope } from '../format/manifest-scope.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
+import { noteRollback } from '../retention/undone-writes.ts';
 import { throwIfCancelled } from '../tasks/cancellation.ts';
 import { callWithRetries } from '../tasks/retried-call.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
@@ -23,7 +24,6 @@ import {
   type BackupResult,
   type LockedLocation,
   manifestOf,
-  rolledBack,
   withLockedLocation,
 } from './backup-steps.ts';
 import {
@@ -146,7 +146,7 @@ async function copyAtHead(
   );
   location.checkTime(head.at, newest);
   if (newest?.onlyKeyspaces?.some((one) => one.name === name && one.revision > head.revision)) {
-    throw rolledBack(newest);
+    noteRollback(copy, newest);
   }
   return { head, keyspace: await copyRevision(copy, { name, head, previous: newest }) };
 }

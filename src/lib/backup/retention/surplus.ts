@@ -6,6 +6,7 @@ import type { Manifest } from '../format/manifest.ts';
 import { chosenKeyspaces } from '../format/manifest-scope.ts';
 import { LastCopies } from './last-copies.ts';
 import { DELETE_ADVICE } from './other-schedules.ts';
+import { type Counters, isAhead } from './undone-writes.ts';
 
 export interface SurplusOptions extends BackupContext {
   readonly keep: number;
@@ -16,6 +17,8 @@ export interface SurplusOptions extends BackupContext {
 export class Surplus {
   readonly #options: SurplusOptions;
   readonly #counts = new Map<string, number>();
+  /** The backup of each series that was added last. */
+  readonly #successors = new Map<string, Counters>();
   readonly #lastCopies = new LastCopies();
   #created: { group: string; clusterId: string; series: readonly string[] } | undefined;
   #namesakes = 0;
@@ -35,7 +38,8 @@ export class Surplus {
     );
     if (name === created) this.#created = { group, clusterId, series };
     if (clusterId === this.#created?.clusterId && group !== this.#created.group) this.#namesakes++;
-    const need = this.#lastCopies.add(manifest, place);
+    const undone = this.#addCounters(manifest, series);
+    const need = this.#lastCopies.add(manifest, place) ?? undone;
     if (isSurplus && need !== undefined) notify(this.#options, `Keeping backup ${name}: ${need}`);
     // A broken backup must not displace the last good one.
     if (isIntact) for (const one of series) this.#counts.set(one, this.#countOf(one) + 1);
@@ -50,6 +54,19 @@ export class Surplus {
     if (this.#created === undefined || this.#namesakes === 0) return;
     const text = `Keeping ${counted(this.#namesakes, 'backup')} that may be of an earlier cluster with the id ${this.#created.clusterId}: ${DELETE_ADVICE}`;
     notify(this.#options, text);
+  }
+
+  /** Returns why the backup must stay, if the one after it lacks some of its writes. */
+  #addCounters({ shards, keyspaces }: Manifest, series: readonly string[]): string | undefined {
+    // A manifest with its chunks is too large to keep for each series.
+    const counters = {
+      shards: shards.map(({ lastVersion }) => ({ lastVersion })),
+      keyspaces: keyspaces.map(({ name, revision }) => ({ name, revision })),
+    };
+    const successors = new Set(series.flatMap((one) => this.#successors.get(one) ?? []));
+    for (const one of series) this.#successors.set(one, counters);
+    if (![...successors].some((later) => isAhead(counters, later))) return undefined;
+    return 'it has later writes than the backup after it, so the cluster may have been rolled back';
   }
 
   #countOf(series: string): number {
