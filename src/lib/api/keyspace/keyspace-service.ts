@@ -14,7 +14,7 @@ export interface KeyspaceSettings extends Partial<RequestLimits> {
 export interface KeyspaceChanges extends Partial<KeyspaceSettings> {
   /**
    * Rejects writes, lease grants, revocations and compactions, and stops expiry, but allows
-   * renewals. Turning it off restarts all lease TTLs. Backups and copies omit this flag.
+   * renewals. Turning it off restarts all lease TTLs. Copies omit this flag.
    */
   readonly readOnly?: boolean;
   /** Like etcd's `AuthEnable` and `AuthDisable`. Enabling adds a missing, passwordless `root`. */

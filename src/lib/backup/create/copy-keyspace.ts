@@ -129,7 +129,7 @@ export async function readConfig(
   context: BackupContext & Pick<KeyspaceCopy, 'keyspaces'>,
   status: KeyspaceStatus,
 ): Promise<KeyspaceConfig> {
-  const { name, quotaBytes, retentionMs, restores } = status;
+  const { name, quotaBytes, retentionMs, restores, readOnly } = status;
   const users = await callKeyspace(context, {
     action: `read the users of keyspace ${name}`,
     call: (call) => context.keyspaces.users(name, call),
@@ -142,6 +142,7 @@ export async function readConfig(
     ...(users.length > 0 && { users }),
     ...(clientAuthorities !== '' && { clientAuthorities }),
     ...(restores && { restores }),
+    ...(readOnly && { readOnly }),
   };
 }
 

@@ -4,17 +4,24 @@ import type { KeyspaceInheritance, KeyspaceSettings } from '../../api/keyspace/k
 import { USERS_BYTES_MAX } from '../../api/keyspace/keyspace-users.ts';
 import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { isRestoreId, RESTORES_MAX } from '../../api/keyspace/restore-ids.ts';
-import { type JsonObject, numberIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
+import {
+  booleanIn,
+  type JsonObject,
+  numberIn,
+  stringIn,
+  stringsIn,
+} from '../../kernel/json-reader.ts';
 import { base64In, toBase64 } from '../api/base64.ts';
 
 /** `KeyspaceHead.configTag` must cover every field. Empty lists and texts are absent. */
 export interface KeyspaceConfig extends KeyspaceSettings, KeyspaceInheritance {
   /** See `KeyspaceService.users`. Absent if there are none. */
   readonly users?: Uint8Array;
+  readonly readOnly?: true;
 }
 
 export function configToJson(config: KeyspaceConfig): JsonObject {
-  const { quotaBytes, retentionMs, users, clientAuthorities, restores } = config;
+  const { quotaBytes, retentionMs, users, clientAuthorities, restores, readOnly } = config;
   return {
     quotaBytes,
     retentionMs,
@@ -22,6 +29,7 @@ export function configToJson(config: KeyspaceConfig): JsonObject {
     ...(users && { users: toBase64(users) }),
     ...(clientAuthorities && { clientAuthorities }),
     ...(restores && { restores }),
+    ...(readOnly && { readOnly }),
   };
 }
 
@@ -35,6 +43,7 @@ export function readConfigJson(json: JsonObject): KeyspaceConfig {
     ...('users' in json && { users: readUsers(json) }),
     ...('clientAuthorities' in json && { clientAuthorities: stringIn(json, 'clientAuthorities') }),
     ...('restores' in json && { restores: readRestores(json) }),
+    ...('readOnly' in json && booleanIn(json, 'readOnly') && { readOnly: true }),
   };
 }
 

@@ -214,7 +214,9 @@ export function keyMismatch(
 }
 
 function formatOf(body: Origin & ManifestBody): number {
-  const inherits = body.keyspaces.some(({ config }) => config.clientAuthorities ?? config.restores);
+  const inherits = body.keyspaces.some(
+    ({ config }) => config.clientAuthorities ?? config.restores ?? config.readOnly,
+  );
   if (body.continuous !== undefined || inherits) return CONTINUOUS_FORMAT;
   if (body.keyspaces.some(({ config }) => config.users !== undefined)) return USERS_FORMAT;
   if (body.onlyKeyspaces ?? body.missingKeyspaces) return PARTIAL_FORMAT;

@@ -175,12 +175,21 @@ export async function checkCounts(
   throw new MatrixError('INTERNAL', text);
 }
 
-export function openKeyspace(context: ImportContext, job: Import): Promise<void> {
-  const { users = EMPTY } = job.keyspace.config;
-  return callWithRetries(context, {
-    action: `open keyspace ${job.name}`,
-    call: (call) => context.keyspaces.open({ name: job.name, source: sourceOf(job), users }, call),
+export async function openKeyspace(context: ImportContext, job: Import): Promise<void> {
+  const { name, keyspace, isReplacement } = job;
+  const { users = EMPTY, readOnly } = keyspace.config;
+  await callWithRetries(context, {
+    action: `open keyspace ${name}`,
+    call: (call) => context.keyspaces.open({ name, source: sourceOf(job), users }, call),
   });
+  if (!readOnly || isReplacement || name !== keyspace.name) return;
+  // It may be the source of a move, and must not return as a second writable copy.
+  await callWithRetries(context, {
+    action: `make keyspace ${name} read-only`,
+    call: (call) => context.keyspaces.configure({ name, readOnly }, call),
+  });
+  const remedy = `\`mkv keyspace set ${name} --no-read-only\` allows writes`;
+  notify(context, `Keyspace ${name} is read-only, as in the backup: ${remedy}`);
 }
 
 export async function loadedSoFar(

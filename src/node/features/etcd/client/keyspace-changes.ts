@@ -121,6 +121,7 @@ function configTagOf({ value, authTag }: Reply<KeyspaceDescription>): string {
     retentionMs,
     maxRequestBytes,
     maxTxnOps,
+    state.readOnly,
     authTag,
     ...restoresOf(value),
   ];
