@@ -64,6 +64,49 @@ test('neither a replacement nor a copy revives a client authority', async () => 
   assert.match(world.notices.join('\n'), /copy does not get the backup's client authorities/);
 });
 
+test('a read-only keyspace is restored read-only, except as a copy or in place', async () => {
+  const world = await start();
+  await world.create('k');
+  await world.put('key', 'value');
+  const tag = await world.configTag();
+  await world.configure({ readOnly: true });
+  await world.backUp();
+  const target = await start(world.store);
+  await target.restore();
+  assert.deepEqual([(await target.status()).readOnly, await target.pairs()], [true, ['key=value']]);
+  assert.match(target.notices.join(), /--no-read-only/);
+  assert.notEqual(await world.configTag(), tag);
+
+  await world.remove('k');
+  await world.restoreOne();
+  await world.restoreOne({ as: 'copy' });
+  assert.equal((await world.status()).readOnly, true);
+  assert.equal((await world.status('copy')).readOnly, false);
+  await world.configure({ readOnly: false });
+  await world.restoreOne({ replace: true });
+  assert.equal((await world.status()).readOnly, false);
+  assert.match(world.notices.at(-1) ?? '', /keeps its settings .*The backup has .*read-only/);
+});
+
+test('a replacement says which users and client authorities it does not restore', async () => {
+  const world = await start();
+  const notesOfReplacing = async (): Promise<string> => {
+    world.notices.length = 0;
+    await world.restoreOne({ replace: true });
+    return world.notices.join('\n');
+  };
+  await world.create('k');
+  await world.configure({ authEnabled: true, clientAuthorities: AUTHORITY.cert });
+  await world.backUpOnly(['k']);
+  await world.remove('k');
+  await world.restoreOne();
+  assert.equal(await notesOfReplacing(), '');
+  await world.configure({ authEnabled: false });
+  assert.match(await notesOfReplacing(), /keeps its users and roles/);
+  await world.configure({ clientAuthorities: OTHER_AUTHORITY.cert });
+  assert.match(await notesOfReplacing(), /keeps its client authorities/);
+});
+
 test('a keyspace remembers every finished restore, across a restart and in its backups', async () => {
   const world = await start();
   await world.create('k');

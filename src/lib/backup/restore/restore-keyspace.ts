@@ -2,11 +2,9 @@
 // a free name or in place. Running it again resumes it.
 
 import type { ChangeService } from '../../api/keyspace/change-service.ts';
-import type { KeyspaceSettings, KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
-import { requestLimitsOf } from '../../api/keyspace/request-limits.ts';
+import type { KeyspaceStatus } from '../../api/keyspace/keyspace-service.ts';
 import { checkRestoreId } from '../../api/keyspace/restore-ids.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import { formatDuration, formatSize } from '../../kernel/quantity.ts';
 import { withAdvice } from '../backup-error.ts';
 import { type Advance, notify, startProgress } from '../context.ts';
 import type { Wanted } from '../default-backup.ts';
@@ -20,6 +18,7 @@ import { type Found, findLatest } from '../timeline/find-latest.ts';
 import { findMoment, type WantedMoment } from '../timeline/find-moment.ts';
 import type { Moment } from '../timeline/moment.ts';
 import type { ReplayOptions } from '../timeline/replay.ts';
+import { noteKeptConfig } from './kept-config.ts';
 import {
   conflictOf,
   createKeyspace,
@@ -103,6 +102,9 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
       const job = { ...content, name, restoreId, isReplacement };
       const plan = { job, moment, existing };
       const outcome = await check(options, plan);
+      if (isReplacement && outcome !== 'already-restored') {
+        await noteKeptConfig(options, { live: existing, saved: job.keyspace.config });
+      }
       const isWriting = options.dryRun !== true && outcome !== 'already-restored';
       hasBegun = isWriting;
       const keyspace = await (isWriting ? fill(options, plan) : summarize(options, plan));
@@ -208,7 +210,6 @@ async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<Keyspa
   if (other !== undefined && other !== sourceOf(job)) {
     notify(options, `Discarding the unfinished replacement from ${other}`);
   }
-  if (job.isReplacement && existing) noteKeptSettings(options, existing, job.keyspace.config);
   const context = withProgress(options, plan);
   options.onBegin?.(job);
   await checkNotOvertaken(options, { job, status: await createKeyspace(context, job) });
@@ -219,19 +220,6 @@ async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<Keyspa
   const content = await loading.catch(withAdvice(advice));
   await openKeyspace(context, job);
   return content;
-}
-
-function noteKeptSettings(
-  options: KeyspaceRestoreOptions,
-  live: KeyspaceStatus,
-  saved: KeyspaceSettings,
-): void {
-  const [kept, restored] = [live, saved].map(
-    (one) =>
-      `quota ${formatSize(one.quotaBytes)}, retention ${formatDuration(one.retentionMs)}, requests of ${formatSize(requestLimitsOf(one).maxRequestBytes)} and ${requestLimitsOf(one).maxTxnOps} operations`,
-  );
-  if (kept === restored) return;
-  notify(options, `Keyspace ${live.name} keeps its settings (${kept}). The backup has ${restored}`);
 }
 
 /** Fails if a run with the same id finished first. `status` must be read after `createKeyspace`. */
