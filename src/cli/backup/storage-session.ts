@@ -6,7 +6,7 @@ import type { ObjectStore } from '../../lib/backup/api/object-store.ts';
 import { BackupError } from '../../lib/backup/backup-error.ts';
 import type { BackupContext, ProgressEvent } from '../../lib/backup/context.ts';
 import { MANIFESTS } from '../../lib/backup/format/object-names.ts';
-import { DirectoryStore } from '../../lib/backup/stores/directory-store.ts';
+import { DirectoryError, DirectoryStore } from '../../lib/backup/stores/directory-store.ts';
 import { S3Error } from '../../lib/backup/stores/s3-errors.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
@@ -70,7 +70,8 @@ export function toCliError(error: unknown, signal: AbortSignal): CliError {
   if (signal.aborted) return new CliError('failed', 'Interrupted', 'CANCELLED');
   if (error instanceof BackupError) return toBackupFailure(error);
   const converted = CliError.from(error);
-  if (error instanceof S3Error && converted.exitCode === EXIT_CODES.denied) {
+  const isOfStorage = error instanceof S3Error || error instanceof DirectoryError;
+  if (isOfStorage && converted.exitCode === EXIT_CODES.denied) {
     return new CliError('denied', error.text, 'STORAGE_DENIED');
   }
   // Downgrade an unknown outcome, because only the caller knows whether anything has changed.

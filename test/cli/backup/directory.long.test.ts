@@ -67,3 +67,18 @@ for (const [lacking, fillerBytes] of [
     assert.partialDeepStrictEqual(await onFullDisk('verify'), { intact: [{ name: c }] });
   });
 }
+
+test('a read-only directory is reported as a denial by the storage', async (t) => {
+  const path = newPath();
+  await mkdir(path);
+  const mounted = await runTool(['mount', '-t', 'tmpfs', 'matrixkv-test', path]);
+  if (mounted.code !== 0) return t.skip(`Cannot mount a tmpfs: ${mounted.output.trim()}`);
+  t.after(() => mustRun(['umount', path]));
+  const { snapshots } = new MemoryCluster(ports.clock);
+  await createBackup({ store: new DirectoryStore({ path, ...ports }), ...ports, snapshots });
+  await mustRun(['mount', '-o', 'remount,ro', path]);
+  const { code, notes } = await runMkv(['backup', 'prune', path, '--keep=1'], { environment: {} });
+  assert.match(notes, /EROFS/);
+  assert.doesNotMatch(notes, /whoami/);
+  assert.equal(code, 8);
+});

@@ -26,6 +26,9 @@ const PROBLEMS: Readonly<Record<string, readonly [ErrorCode, string?]>> = {
   ENOTDIR: ['INVALID_ARGUMENT', 'a part of the path is not a directory'],
 };
 
+/** Tells the failures of the file system from those of the cluster. */
+export class DirectoryError extends MatrixError {}
+
 export class DirectoryStore implements ObjectStore {
   readonly location: string;
   readonly #random: Random;
@@ -234,5 +237,5 @@ function translate(error: unknown, action: string): MatrixError {
   const { text } = MatrixError.from(error);
   const [code, problem] = PROBLEMS[systemCodeOf(error)] ?? ['UNAVAILABLE'];
   const reason = problem === undefined ? text : `${problem} (${text})`;
-  return new MatrixError(code, `Cannot ${action}: ${reason}`, { cause: error });
+  return new DirectoryError(code, `Cannot ${action}: ${reason}`, { cause: error });
 }
