@@ -582,8 +582,9 @@ function rollbackArgs(resource: MatrixKVRestore): readonly string[] {
 }
 
 test('the restore of a cluster can add the later changes to a named backup', () => {
-  const args = rollbackArgs({ ...RESTORE, spec: { ...SPEC, backup: 'b', at: 'latest' } });
-  assert.match(args.join(' '), /--backup=b --at=latest/);
+  const resource = { ...RESTORE, spec: { ...SPEC, backup: 'b', at: 'latest' } };
+  const { write } = planRestore({ ...worldAt(2, { workload: undefined }), resource });
+  assert.match(JSON.stringify(write), /"--backup=b","--at=latest"/);
 });
 
 test('the id of a keyspace restore follows its name and its moment, but not its uid or pod', () => {
