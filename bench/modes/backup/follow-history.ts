@@ -1,5 +1,5 @@
-// Fills a bucket with what a continuous backup of a busy keyspace leaves after a week. Manifests
-// and segments are valid, but a segment is encoded only when it is read, and chunks are empty.
+// Fills a bucket with what a continuous backup of a busy keyspace leaves after a week. All objects
+// are valid, but a segment is encoded only when it is read, and a chunk has only one key.
 
 import {
   epochAt,
@@ -8,7 +8,7 @@ import {
 } from '../../../src/lib/api/keyspace/change-service.ts';
 import { DEFAULT_KEYSPACE_SETTINGS } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { EMPTY_POLICY } from '../../../src/lib/auth/policy.ts';
-import type { Chunk } from '../../../src/lib/backup/format/chunk.ts';
+import { type Chunk, chunkIdFor, encodeChunk } from '../../../src/lib/backup/format/chunk.ts';
 import { encodeKeyspaceKeys } from '../../../src/lib/backup/format/keyspace-entries.ts';
 import { encodeManifest } from '../../../src/lib/backup/format/manifest.ts';
 import { ALL_KEYS, withEnds } from '../../../src/lib/backup/format/manifest-body.ts';
@@ -23,7 +23,7 @@ import {
 } from '../../../src/lib/backup/format/object-names.ts';
 import { encodeSegment } from '../../../src/lib/backup/format/segment.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { EMPTY, toHex, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { generateBytes, SeededRandom, SystemRandom } from '../../../src/lib/kernel/random.ts';
 import type { Series, SlowBucket } from './slow-bucket.ts';
 
@@ -63,16 +63,14 @@ function addBackup(bucket: SlowBucket, history: History, point: number): void {
   const { name, timelineId, head } = history;
   const { revision, at, configTag } = markAt(history, point);
   const chunks = Array.from({ length: CHUNKS_PER_BACKUP }, (_, index): Omit<Chunk, 'end'> => {
-    const id = toHex(generateBytes(random, 32));
-    bucket.put(chunkObject(id), EMPTY, at);
-    return {
-      id,
-      start: Uint8Array.of(index),
-      keys: 1,
-      sizeBytes: 1,
-      storedBytes: 0,
-      hasTtls: false,
-    };
+    const [key, value] = [Uint8Array.of(index), generateBytes(random, 16)];
+    const revisions = { createRevision: revision, modRevision: revision, version: 1 };
+    const content = encodeKeyspaceKeys([{ key, value, lease: 0n, ...revisions }]);
+    const id = chunkIdFor(content, undefined);
+    const stored = encodeChunk(content, { id, key: undefined, random });
+    bucket.put(chunkObject(id), stored, at);
+    const sizes = { sizeBytes: content.length, storedBytes: stored.length };
+    return { id, start: key, keys: 1, hasTtls: false, ...sizes };
   });
   const epoch = must(epochAt(head.epochs ?? [], revision), 'A revision must have an epoch');
   const content = { chunks: withEnds(chunks, ALL_KEYS), leaseChunks: [] };
