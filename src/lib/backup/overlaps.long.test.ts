@@ -29,10 +29,14 @@ test('a reader that has got its manifest gets all chunks, whenever a prune runs'
   for (let seed = 1; seed <= 40; seed += 1) {
     const run = async (world: BackupWorld): Promise<void> => {
       const name = await createTwo(world);
-      const store = world.storeWith(() => world.wait(world.random.below(40)));
+      const locking = Promise.withResolvers<void>();
+      const store = world.storeWith(({ name }) => {
+        if (name.startsWith('locks/prune')) locking.resolve();
+        return world.wait(world.random.below(40));
+      });
       const [read, pruned] = await Promise.all([
-        world
-          .wait(world.random.below(350))
+        locking.promise
+          .then(() => world.wait(world.random.below(350)))
           .then(() => verifyBackup({ ...world.context, store, name }))
           .then(
             () => 'read',

@@ -84,6 +84,54 @@ describe('pruneBackups()', () => {
       assert.deepEqual(namesOf((await world.prune()).kept), [complete, incomplete]);
     }));
 
+  it('keeps the last intact backup until the next one has repaired the newer ones', () =>
+    inWorld(async (world) => {
+      const [intact] = await createSeveral(world, 1);
+      const shared = world.names('chunks/');
+      const [first] = await createSeveral(world, 1);
+      world.flipBit(world.names('chunks/').find((one) => !shared.includes(one)));
+      const created = (await world.create()).backup.name;
+      const readOnly = world.storeWith(({ method }) => assert.match(method, /get|list/));
+      const full = world.storeWith(({ method }) => {
+        if (method === 'put') throw new MatrixError('DISK_FULL', 'Full');
+      });
+      for (const options of [{ store: readOnly, isDryRun: true }, { store: full }, {}, {}]) {
+        assert.deepEqual((await world.prune({ keep: 2, created, ...options })).deleted, []);
+      }
+      await world.verify(intact);
+
+      const { backup, repairedChunks } = await world.create();
+      const { deleted } = await world.prune({ keep: 2, created: backup.name });
+      assert.deepEqual([repairedChunks, namesOf(deleted)], [1, [intact, first]]);
+      assert.equal(world.names('chunks/').length, backup.chunks);
+      await world.verify(created);
+    }));
+
+  it('reads only what one backup has changed, and not under its lock', () =>
+    inWorld(async (world) => {
+      const reads: string[] = [];
+      const store = world.storeWith(({ method, name }) => {
+        if (method !== 'get' || !name.startsWith('chunks/')) return;
+        assert.deepEqual(world.names('locks/'), []);
+        reads.push(name);
+      });
+      const rewriteAndPrune = async (range: { from: number; to: number }): Promise<string[]> => {
+        const before = world.names('chunks/');
+        world.rewrite(range);
+        const created = (await world.create()).backup.name;
+        await world.prune({ store, keep: 3, created });
+        return world.names('chunks/').filter((name) => !before.includes(name));
+      };
+      await world.create();
+      const changed = await rewriteAndPrune({ from: 0, to: 10 });
+      await rewriteAndPrune({ from: 100, to: 200 });
+      await rewriteAndPrune({ from: 200, to: 300 });
+      assert.deepEqual(reads.splice(0).sort(), changed);
+      // The new backup has just read back all of its chunks.
+      await rewriteAndPrune({ from: 0, to: 300 });
+      assert.deepEqual([reads, world.names('backups/').length], [[], 3]);
+    }));
+
   it('deletes no chunk while a manifest is unreadable', () =>
     inWorld(async (world) => {
       const names = await createSeveral(world, 3);

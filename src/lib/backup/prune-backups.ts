@@ -15,6 +15,7 @@ import { sizeOf } from './location/chunks.ts';
 import { LOCK_EXPIRY_MS, type LockSurvey } from './location/lock.ts';
 import { listBackupNames, type UnreadableBackup } from './location/manifests.ts';
 import { listTimelines } from './location/timelines.ts';
+import { ChunkChecker } from './retention/chunk-checker.ts';
 import { Deleter } from './retention/deleter.ts';
 import { findGarbage } from './retention/find-garbage.ts';
 import { pruneChanges } from './retention/prune-changes.ts';
@@ -50,6 +51,7 @@ type LockedResult = PruneResult & Pick<LockSurvey, 'now'>;
 
 interface Locked extends LockSurvey {
   readonly deleter: Deleter;
+  readonly checker: ChunkChecker;
   readonly timelines: readonly Timeline[];
 }
 
@@ -61,9 +63,15 @@ export function pruneBackups(options: PruneOptions): Promise<PruneResult> {
       return { ...nothing, chunksKeptBecause: undefined };
     }
     const timelines = await listTimelines(options);
-    const { now, ...result } = await pruneUnderLock(options, timelines);
-    if (result.chunksKeptBecause !== undefined) return result;
     const isDryRun = options.isDryRun === true;
+    const checker = new ChunkChecker(options);
+    if (!isDryRun && !('names' in options) && !('expired' in options)) {
+      // This trial reads the chunks that the selection needs, so that no backup waits for them.
+      const silent = { ...options, checker, onProgress: undefined };
+      await selectBackups(silent, { conflict: undefined, readers: [], timelines });
+    }
+    const { now, ...result } = await pruneUnderLock(options, { timelines, checker });
+    if (result.chunksKeptBecause !== undefined) return result;
     const { segments, sizeBytes } = await pruneChanges(options, {
       timelines,
       kept: result.kept,
@@ -78,28 +86,28 @@ export function pruneBackups(options: PruneOptions): Promise<PruneResult> {
 /** Backups wait for this part. */
 async function pruneUnderLock(
   options: PruneOptions,
-  timelines: readonly Timeline[],
+  prepared: Pick<Locked, 'timelines' | 'checker'>,
 ): Promise<LockedResult> {
   const deleter = new Deleter(options);
   if (options.isDryRun === true) {
     const survey = await deleter.lock.survey(options.clock.wallNow());
-    return prune(options, { ...survey, conflict: undefined, deleter, timelines });
+    return prune(options, { ...survey, conflict: undefined, deleter, ...prepared });
   }
   try {
     const survey = await deleter.acquire();
     // The backup need not wait for a prune that deletes nothing.
     if (survey.conflict !== undefined) await deleter.lock.release();
-    return await prune(options, { ...survey, deleter, timelines });
+    return await prune(options, { ...survey, deleter, ...prepared });
   } finally {
     await deleter.lock.release();
   }
 }
 
 async function prune(options: PruneOptions, locked: Locked): Promise<LockedResult> {
-  const { now, conflict, deleter } = locked;
+  const { now, conflict, deleter, checker } = locked;
   if ('names' in options) checkUnused(options, locked);
   const { graceMs = deleter.isFull ? 0 : GRACE_MS } = options;
-  const selection = await selectBackups(options, locked);
+  const selection = await selectBackups({ ...options, checker }, locked);
   const { kept, deleted, unreadable } = selection;
   let chunksKeptBecause = reasonToKeepChunks(unreadable, conflict);
   let garbage =

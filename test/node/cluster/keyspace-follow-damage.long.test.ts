@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { verifyLocation } from '../../../src/lib/backup/verify-location.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
@@ -125,3 +126,26 @@ test('the damage of one keyspace stops no other, and a cluster before it has beg
   store.objects.set(`backups/${(await world.backups()).at(-1)?.name}.json`, junk);
   assert.equal(await restored(), 'key=intact');
 });
+
+test('a corrupt backup does not replace the one that restores the start of the window', async (t) => {
+  const world = await startFollowed(t);
+  const { follow, write, restored, objects, store, cluster } = world;
+  await write('first');
+  await follow({ keep: 2, fullEveryMs: 10_000 });
+  const [intact] = await world.backups();
+  const shared = objects(/^chunks/);
+  await write('second');
+  await cluster.run(9000);
+  for (const name of objects(/^chunks/)) if (!shared.includes(name)) flipBit(store, name);
+  await write('third');
+  await cluster.run(24_000);
+  const moment = { at: world.now() - 19_000 };
+  assert.equal(await restored({ name: intact?.name, moment }), 'key=third');
+  await cluster.run(10_000);
+  assert.deepEqual([await world.damage(), objects(/^chunks/).length], [[], 1]);
+});
+
+function flipBit({ objects }: MemoryStore, name: string): void {
+  const { bytes } = must(objects.get(name), 'It was listed');
+  bytes[20] = (bytes[20] ?? 0) ^ 1;
+}

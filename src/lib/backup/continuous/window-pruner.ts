@@ -9,6 +9,7 @@ import type { FollowedBase } from '../format/base.ts';
 import { deletionObject } from '../format/object-names.ts';
 import { findDeletion } from '../location/timelines.ts';
 import { pruneBackups } from '../prune-backups.ts';
+import { ChunkChecker } from '../retention/chunk-checker.ts';
 import { findExpired, type Series } from '../retention/window.ts';
 import { CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
 import type { FollowedTime } from './followed-time.ts';
@@ -36,9 +37,12 @@ export class WindowPruner {
   #dueAt: number;
   /** False while an interrupted prune may have left objects behind. */
   #isClean = false;
+  /** Lasts until a prune succeeds, so that a retry reads no chunk again. */
+  #checker: ChunkChecker;
 
   constructor(context: PrunerContext) {
     this.#context = context;
+    this.#checker = new ChunkChecker(context);
     this.#dueAt = context.clock.now() + Math.min(this.#intervalMs, FIRST_DELAY_MS_MAX);
   }
 
@@ -55,7 +59,8 @@ export class WindowPruner {
     const series = await this.#seriesOf(stateOf);
     // A prune deletes nothing while a backup runs.
     if (context.clock.now() < this.#dueAt || context.fullBackups.isBusy) return;
-    const expired = await findExpired(context, series);
+    const expired = await findExpired({ ...context, checker: this.#checker }, series);
+    if (context.fullBackups.isBusy) return;
     if (expired.length > 0 || !this.#isClean) {
       this.#isClean = false;
       const { deleted, chunksKeptBecause } = await pruneBackups({ ...context, expired });
@@ -64,6 +69,7 @@ export class WindowPruner {
       this.#isClean = true;
       await context.fullBackups.refresh();
     }
+    this.#checker = new ChunkChecker(context);
     this.#dueAt = context.clock.now() + this.#intervalMs;
   }
 

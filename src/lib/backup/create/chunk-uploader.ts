@@ -1,14 +1,14 @@
 // Puts chunks into the storage, unless they are there already. A stored chunk is reused unread only
-// if an earlier backup verified it and its size is unchanged. Any other one is downloaded and
-// checked, and replaced if it is corrupt.
+// if an earlier backup verified it, its size is unchanged, and no prune has marked it as corrupt.
+// Any other one is downloaded and checked, and replaced if it is corrupt.
 
 import { EMPTY } from '../../kernel/bytes.ts';
 import { asResult, BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
 import { type Chunk, chunkIdFor, type ExpectedChunk, encodeChunk } from '../format/chunk.ts';
 import type { ChunkContent } from '../format/chunker.ts';
-import { chunkObject } from '../format/object-names.ts';
-import { readChunk } from '../location/chunks.ts';
+import { chunkObject, corruptionObject } from '../format/object-names.ts';
+import { MARKED_CORRUPT, readChunk } from '../location/chunks.ts';
 import { writeObject } from '../location/objects.ts';
 
 export interface UploadCounts {
@@ -47,6 +47,9 @@ export class ChunkUploader {
     const storedBytes =
       (await this.#reusableSize(context, expected)) ??
       (await this.#upload(context, { chunk: expected, content }));
+    if (this.#stored.get(id) === MARKED_CORRUPT) {
+      await context.store.delete(corruptionObject(id), context.signal);
+    }
     this.#stored.set(id, storedBytes);
     this.#trusted.add(id);
     return { ...described, storedBytes };

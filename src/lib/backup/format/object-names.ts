@@ -58,6 +58,7 @@ const DELETION = new RegExp(String.raw`${IN_TIMELINE}deleted-(\d{14})$`);
 const BACKUP_NAME = /^\d{8}T\d{6}\.\d{3}Z-[0-9a-f]{8}$/;
 const DIGEST = /^[0-9a-f]{64}$/;
 const LOCK = /^locks\/(?<kind>[a-z]+)-(?:(?<backup>.+)-)?[0-9a-f]{16}$/;
+const CORRUPT_SUFFIX = '.corrupt';
 const TEMPORARY_SUFFIX = /\.tmp-[0-9a-f]{16}$/;
 
 /** Names sort by time. The random part separates backups of the same millisecond. */
@@ -89,6 +90,11 @@ export function manifestObject(name: string): string {
 export function chunkObject(id: string): string {
   assert(isChunkId(id), () => `${JSON.stringify(id)} is not a chunk id`);
   return `${CHUNKS}${id.slice(0, 2)}/${id}`;
+}
+
+/** An empty object that says that a prune has found the chunk corrupt. */
+export function corruptionObject(id: string): string {
+  return `${chunkObject(id)}${CORRUPT_SUFFIX}`;
 }
 
 export function newTimelineId(random: Random): string {
@@ -172,6 +178,11 @@ export function chunkIdOf(object: string): string | undefined {
   return isChunkId(id) && chunkObject(id) === object ? id : undefined;
 }
 
+export function corruptChunkIdOf(object: string): string | undefined {
+  if (!object.endsWith(CORRUPT_SUFFIX)) return undefined;
+  return chunkIdOf(object.slice(0, -CORRUPT_SUFFIX.length));
+}
+
 export function lockNameOf(object: string): LockName | undefined {
   const { kind, backup } = LOCK.exec(object)?.groups ?? {};
   if (backup === undefined) return kind === 'create' || kind === 'prune' ? { kind } : undefined;
@@ -182,9 +193,15 @@ export function lockNameOf(object: string): LockName | undefined {
 export function isTemporaryObject(object: string): boolean {
   const target = object.replace(TEMPORARY_SUFFIX, '');
   if (target === object) return false;
-  return [backupNameOf, chunkIdOf, segmentNameOf, configNameOf, deletionTimeOf, lockNameOf].some(
-    (parse) => parse(target) !== undefined,
-  );
+  return [
+    backupNameOf,
+    chunkIdOf,
+    corruptChunkIdOf,
+    segmentNameOf,
+    configNameOf,
+    deletionTimeOf,
+    lockNameOf,
+  ].some((parse) => parse(target) !== undefined);
 }
 
 function formatPoint({ revision, subRevision }: ChangePosition, at: number): string {

@@ -13,18 +13,23 @@ import {
 import { decodeKeyspaceKeys, decodeKeyspaceLeases } from '../format/keyspace-entries.ts';
 import { chunksOf } from '../format/manifest.ts';
 import type { ManifestBody } from '../format/manifest-body.ts';
-import { CHUNKS, chunkIdOf, chunkObject } from '../format/object-names.ts';
+import { CHUNKS, chunkIdOf, chunkObject, corruptChunkIdOf } from '../format/object-names.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { readObject, type Storage } from './objects.ts';
 
 const DOWNLOADS_MAX = 4;
+
+/** The listed size of a chunk that is marked as corrupt. It matches no manifest. */
+export const MARKED_CORRUPT = -1;
 
 /** The size of each stored chunk, by id. */
 export async function listChunks({ store, signal }: Storage): Promise<Map<string, number>> {
   const sizes = new Map<string, number>();
   for await (const { name, sizeBytes } of store.list(CHUNKS, signal)) {
     const id = chunkIdOf(name);
-    if (id !== undefined) sizes.set(id, sizeBytes);
+    if (id !== undefined && !sizes.has(id)) sizes.set(id, sizeBytes);
+    const marked = corruptChunkIdOf(name);
+    if (marked !== undefined) sizes.set(marked, MARKED_CORRUPT);
   }
   return sizes;
 }

@@ -3,7 +3,14 @@
 import { counted, formatDuration, formatSize } from '../../kernel/quantity.ts';
 import type { StoredObject } from '../api/object-store.ts';
 import { type BackupContext, notify } from '../context.ts';
-import { CHUNKS, chunkIdOf, isTemporaryObject, LOCKS, MANIFESTS } from '../format/object-names.ts';
+import {
+  CHUNKS,
+  chunkIdOf,
+  corruptChunkIdOf,
+  isTemporaryObject,
+  LOCKS,
+  MANIFESTS,
+} from '../format/object-names.ts';
 import { sizeOf } from '../location/chunks.ts';
 import { isExpiredLock } from '../location/lock.ts';
 import type { Selection } from './select-backups.ts';
@@ -47,6 +54,8 @@ function isGarbage(object: StoredObject, { selection, now, graceMs }: GarbageRul
   const ageMs = Math.max(0, now - modifiedAt);
   const id = chunkIdOf(name);
   if (id !== undefined) return selection.chunksOfDeleted.has(id) || ageMs >= graceMs;
+  const marked = corruptChunkIdOf(name);
+  if (marked !== undefined) return !selection.chunksOfKept.has(marked);
   // Its holder may be alive and about to rewrite it, so an expired lock stays for a while too.
   if (!isTemporaryObject(name)) return isExpiredLock(object, now - TEMPORARY_FILE_AGE_MS);
   // Other commands may be writing their locks, but only a backup writes anything else.

@@ -7,8 +7,10 @@ import { defaultScheduleOf, isUnnamed, UNSCHEDULED } from '../format/manifest-ow
 import type { Timeline } from '../format/object-names.ts';
 import { listBackups } from '../list-backups.ts';
 import { isIntact, listChunks } from '../location/chunks.ts';
+import type { ChunkChecker } from './chunk-checker.ts';
 import { InstanceGroups } from './cluster-instances.ts';
 import { noteOtherSchedules, unknownSchedule } from './other-schedules.ts';
+import { Replacements } from './replacements.ts';
 import { Surplus, type SurplusOptions } from './surplus.ts';
 import { findExpired, seriesIn } from './window.ts';
 
@@ -20,9 +22,9 @@ export interface KeepNewest extends Pick<SurplusOptions, 'created'> {
 }
 
 export async function keepNewest(
-  options: BackupContext & KeepNewest,
+  options: BackupContext & KeepNewest & { readonly checker: ChunkChecker },
   timelines: readonly Timeline[],
-): Promise<{ isObsolete(manifest: Manifest): boolean; finish(): void }> {
+): Promise<{ isObsolete(manifest: Manifest): Promise<boolean>; finish(): void }> {
   const { keep, schedule, created } = options;
   const isContinued = continuedBy(created ? timelines : []);
   const backups = created ? [] : (await listBackups(options)).backups;
@@ -47,9 +49,11 @@ export async function keepNewest(
   const stored = await listChunks(options);
   const instances = new InstanceGroups();
   const surplus = new Surplus(options);
+  const replacements = new Replacements(options);
   const others: BackupSummary[] = [];
   return {
-    isObsolete(manifest) {
+    async isObsolete(manifest) {
+      replacements.see(manifest);
       const { summary } = manifest;
       const group = JSON.stringify([instances.add(manifest), ownerOf(summary)]);
       if (!isOwn(summary)) {
@@ -57,7 +61,11 @@ export async function keepNewest(
         return false;
       }
       if (summary.continuous !== undefined) return expired.has(summary.name);
-      return surplus.add(manifest, { group, isIntact: isIntact(manifest, stored) });
+      const place = { group, isIntact: isIntact(manifest, stored) };
+      if (surplus.add(manifest, place) && (await replacements.canReplace(manifest, group)))
+        return true;
+      if (place.isIntact) replacements.keep(manifest, group);
+      return false;
     },
     finish() {
       noteOtherSchedules(options, others);

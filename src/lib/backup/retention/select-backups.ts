@@ -11,6 +11,7 @@ import {
   readManifests,
   type UnreadableBackup,
 } from '../location/manifests.ts';
+import type { ChunkChecker } from './chunk-checker.ts';
 import { type KeepNewest, keepNewest } from './keep-newest.ts';
 
 export type Retention = KeepNewest | DeleteNamed | DeleteExpired;
@@ -24,6 +25,8 @@ interface DeleteExpired {
   readonly expired: readonly string[];
 }
 
+type SelectOptions = BackupContext & Retention & { readonly checker: ChunkChecker };
+
 export interface Selection {
   /** Oldest first, like `deleted`. */
   readonly kept: readonly BackupSummary[];
@@ -36,8 +39,12 @@ export interface Selection {
 
 /** Manifests are listed after the locks, so a backup shows up in at least one of the two. */
 export async function selectBackups(
-  options: BackupContext & Retention,
-  { conflict, readers, timelines }: LockSurvey & { readonly timelines: readonly Timeline[] },
+  options: SelectOptions,
+  {
+    conflict,
+    readers,
+    timelines,
+  }: Omit<LockSurvey, 'now'> & { readonly timelines: readonly Timeline[] },
 ): Promise<Selection> {
   const stored = await listManifests(options);
   const rule = await ruleOf(options, timelines);
@@ -60,7 +67,7 @@ export async function selectBackups(
     }
     isAnyReadable = true;
     // A running backup may withdraw its manifest, so that manifest must not displace another.
-    const isObsolete = rule.isObsolete(manifest) && conflict === undefined;
+    const isObsolete = (await rule.isObsolete(manifest)) && conflict === undefined;
     const reader = isObsolete ? readers.find(({ backup }) => backup === name) : undefined;
     if (reader !== undefined)
       notify(options, `Keeping backup ${name}: ${describeReaderLock(reader)}`);
@@ -81,14 +88,11 @@ export function describeReaderLock({ object, isRunning }: ReaderLock): string {
 
 interface Rule {
   /** Called for each readable backup, newest first. */
-  isObsolete(manifest: Manifest): boolean;
+  isObsolete(manifest: Manifest): boolean | Promise<boolean>;
   finish?(): void;
 }
 
-async function ruleOf(
-  options: BackupContext & Retention,
-  timelines: readonly Timeline[],
-): Promise<Rule> {
+async function ruleOf(options: SelectOptions, timelines: readonly Timeline[]): Promise<Rule> {
   if ('names' in options)
     return { isObsolete: ({ summary }) => options.names.includes(summary.name) };
   if (!('expired' in options)) return await keepNewest(options, timelines);

@@ -44,7 +44,7 @@ export class Surplus {
     // A broken backup must not displace the last good one.
     if (isIntact) for (const one of series) this.#counts.set(one, this.#countOf(one) + 1);
     else if (!isSurplus) {
-      const text = `Backup ${name} does not count, because chunks are missing or changed size`;
+      const text = `Backup ${name} does not count, because chunks are missing or corrupt`;
       notify(this.#options, text);
     }
     return isSurplus && need === undefined;

@@ -4,10 +4,12 @@
 import { asResult, BackupError } from '../backup-error.ts';
 import { type BackupContext, notify } from '../context.ts';
 import { type FollowedBase, followedBasesOf } from '../format/base.ts';
-import type { BackupSummary } from '../format/manifest.ts';
+import type { Chunk } from '../format/chunk.ts';
+import { type BackupSummary, chunksOf } from '../format/manifest.ts';
 import { isIntact, listChunks } from '../location/chunks.ts';
 import { readManifest } from '../location/manifests.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
+import type { ChunkChecker } from './chunk-checker.ts';
 import { instanceOf } from './cluster-instances.ts';
 
 const READS_MAX = 8;
@@ -35,16 +37,22 @@ export function seriesIn(backups: readonly BackupSummary[], keep: number): Serie
 
 /** Returns the names of the backups that no moment of a window needs. */
 export async function findExpired(
-  context: BackupContext,
+  context: BackupContext & { readonly checker: ChunkChecker },
   series: readonly Series[],
 ): Promise<string[]> {
   const expired: string[] = [];
   let chunks: ReturnType<typeof listChunks> | undefined;
-  const canBeRestored = async ({ backup: { name } }: FollowedBase): Promise<boolean> => {
+  const canReplace = async (
+    { backup: { name } }: FollowedBase,
+    older: readonly FollowedBase[],
+  ): Promise<boolean> => {
     const manifest = await readManifest(context, name).catch(asResult);
     chunks ??= listChunks(context);
     const stored = await chunks;
-    if (!(manifest instanceof BackupError) && isIntact(manifest, stored)) return true;
+    if (!(manifest instanceof BackupError) && isIntact(manifest, stored)) {
+      const unshared = await findUnshared(context, chunksOf(manifest), older);
+      if (await context.checker.areIntact(unshared)) return true;
+    }
     notify(context, `Backup ${name} replaces no older one, because it is damaged`);
     return false;
   };
@@ -54,9 +62,25 @@ export async function findExpired(
     // The start of the window is restored from the last intact backup before it.
     for (let needed = deletedAt > windowStart; needed; ) {
       const last = before.pop();
-      needed = last !== undefined && before.length > 0 && !(await canBeRestored(last));
+      needed = last !== undefined && before.length > 0 && !(await canReplace(last, before));
     }
     expired.push(...before.map(({ backup }) => backup.name));
   });
   return expired;
+}
+
+/** The chunks that one of the older backups lacks. Only those can make it the better backup. */
+async function findUnshared(
+  context: BackupContext,
+  chunks: readonly Chunk[],
+  older: readonly FollowedBase[],
+): Promise<Chunk[]> {
+  const unshared = new Set<Chunk>();
+  for (const { backup } of older) {
+    const manifest = await readManifest(context, backup.name).catch(asResult);
+    if (manifest instanceof BackupError) continue;
+    const ids = new Set(chunksOf(manifest).map(({ id }) => id));
+    for (const chunk of chunks) if (!ids.has(chunk.id)) unshared.add(chunk);
+  }
+  return [...unshared];
 }
