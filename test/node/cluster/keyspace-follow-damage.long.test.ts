@@ -127,6 +127,15 @@ test('the damage of one keyspace stops no other, and a cluster before it has beg
   assert.equal(await restored(), 'key=intact');
 });
 
+test('a full backup repairs a corrupt chunk instead of reusing it', async (t) => {
+  const { follow, write, damage, objects, store, cluster } = await startFollowed(t);
+  await write('idle');
+  await follow({ fullEveryMs: 10_000 });
+  for (const name of objects(/^chunks/)) flipBit(store, name);
+  await cluster.run(10_000);
+  assert.deepEqual(await damage(), []);
+});
+
 test('a corrupt backup does not replace the one that restores the start of the window', async (t) => {
   const world = await startFollowed(t);
   const { follow, write, restored, objects, store, cluster } = world;

@@ -22,6 +22,9 @@ import type { FollowedTime } from './followed-time.ts';
 import type { FollowerLimits } from './follower-limits.ts';
 import type { Head, SeenMark } from './marks.ts';
 
+/** About 32 MiB: all of a small keyspace, and a sample of a large one. */
+const CHECKED_CHUNKS = 16;
+
 export interface FullBackupOptions extends Omit<KeyspaceBackupOptions, 'names' | 'listed'> {
   readonly fullEveryMs: number;
   readonly followedTime: FollowedTime;
@@ -124,7 +127,8 @@ export class FullBackups {
         };
         location.checkTime(mark.at, undefined);
         const previous = this.basesOf(name, head).at(-1)?.backup;
-        const keyspace = await copyRevision({ ...copy, ...attempt }, { name, head, previous });
+        const source = { name, head, previous, checkedChunks: CHECKED_CHUNKS };
+        const keyspace = await copyRevision({ ...copy, ...attempt }, source);
         const copied = [
           { head: { ...head, at: mark.at }, keyspace: { ...keyspace, config: mark.config } },
         ];

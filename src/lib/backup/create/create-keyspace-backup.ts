@@ -158,14 +158,21 @@ export async function copyRevision(
     name,
     head,
     previous,
+    checkedChunks = 0,
   }: {
     readonly name: string;
     readonly head: KeyspaceHead;
     readonly previous: BackupSummary | undefined;
+    /** This many chunks of the previous backup, from a random one on, are reused only if intact. */
+    readonly checkedChunks?: number;
   },
 ): Promise<BackupKeyspace> {
   const reused = copy.isFull === true ? undefined : await manifestOf(copy, previous);
-  if (reused !== undefined) copy.uploader.trust(chunksOf(reused));
+  const chunks = reused === undefined ? [] : chunksOf(reused);
+  if (chunks.length > checkedChunks) {
+    const first = copy.random.below(chunks.length);
+    copy.uploader.trust([...chunks.slice(first), ...chunks.slice(0, first)].slice(checkedChunks));
+  }
   const keyspace = await copyKeyspace(copy, await readStatus(copy, name), head.revision);
   if (descendsFrom(await readHead(copy, name), head)) return keyspace;
   const text = `Keyspace ${name} was rolled back or created again while it was read`;
