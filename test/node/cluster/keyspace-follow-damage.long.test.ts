@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { segmentNameOf } from '../../../src/lib/backup/format/object-names.ts';
 import type { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { verifyLocation } from '../../../src/lib/backup/verify-location.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
@@ -152,6 +153,40 @@ test('a corrupt backup does not replace the one that restores the start of the w
   assert.equal(await restored({ name: intact?.name, moment }), 'key=third');
   await cluster.run(10_000);
   assert.deepEqual([await world.damage(), objects(/^chunks/).length], [[], 1]);
+});
+
+for (const isRestarted of [false, true]) {
+  test(`a lost segment starts a new timeline${isRestarted ? ' after a restart' : ''}`, async (t) => {
+    const world = await startFollowed(t);
+    const { follow, write, restored, objects, store, cluster } = world;
+    let follower = await follow();
+    const revision = await world.put('key', 'first');
+    await cluster.run(SAVED_MS);
+    await write('second');
+    await cluster.run(SAVED_MS);
+    if (isRestarted) await follower.stop();
+    const lostAt = world.now();
+    const lost = objects(/^changes/).find((name) => {
+      const segment = segmentNameOf(name);
+      return segment?.from.revision === revision && segment.to.revision > revision;
+    });
+    store.objects.delete(must(lost, 'A segment must have the first put'));
+    if (isRestarted) follower = await follow();
+    await write('third');
+    await cluster.run(isRestarted ? SAVED_MS : 30_000);
+    assert.equal(await restored(), 'key=third');
+    assert.ok(must(follower.coverage().period, 'It must have a period').gaplessFrom > lostAt);
+  });
+}
+
+test('a lost chunk of the newest backup starts a new timeline', async (t) => {
+  const { follow, write, restored, objects, store, cluster } = await startFollowed(t);
+  await write('first');
+  await follow();
+  for (const name of objects(/^chunks/)) store.objects.delete(name);
+  await write('second');
+  await cluster.run(SAVED_MS);
+  assert.equal(await restored(), 'key=second');
 });
 
 function flipBit({ objects }: MemoryStore, name: string): void {

@@ -16,6 +16,7 @@ import { type FullBackupOptions, FullBackups } from './full-backups.ts';
 import { type FollowerContext, KeyspaceFollower } from './keyspace-follower.ts';
 import { RepeatedTask } from './repeated-task.ts';
 import { SteadyClock } from './steady-clock.ts';
+import { TimelineChecker } from './timeline-checker.ts';
 import { type KeyspaceState, WindowPruner } from './window-pruner.ts';
 
 const DISCOVERY_MS = 5000;
@@ -103,6 +104,7 @@ export class ContinuousBackup {
       new RepeatedTask(options, { action, delayMsMax });
     const [discovery, listing] = [task('list the keyspaces'), task('list the backups')];
     const pruning = task('prune', 600_000);
+    const [checker, checking] = [new TimelineChecker(options), task('check the location', 600_000)];
     while (!signal.aborted) {
       await discovery.run(async () => {
         const names = await this.#wantedNames(options);
@@ -117,12 +119,17 @@ export class ContinuousBackup {
       });
       await sleep(clock, DISCOVERY_MS, signal);
       listing.start(() => fullBackups.refresh());
+      checking.start(() =>
+        checker.run(
+          [...this.#followers.values()].flatMap(({ follower }) => follower.reliance ?? []),
+        ),
+      );
       if (pruner && !discovery.failure)
         pruning.start(() => pruner.run((name) => this.#stateOf(name)));
     }
     // Stop the followers first, so that they do not wait for a running listing or prune.
     for (const one of this.#followers.values()) one.stop.abort();
-    await Promise.all([listing.ended(), pruning.ended()]);
+    await Promise.all([listing.ended(), checking.ended(), pruning.ended()]);
   }
 
   /** An unavailable keyspace has a follower too, whose lag raises the alert. */

@@ -19,6 +19,7 @@ import type { BackupStart, FullBackups } from './full-backups.ts';
 import { FOLLOWER_CALL_TIMEOUT_MS, type Head, Marks, type MarksContext } from './marks.ts';
 import { RepeatedTask } from './repeated-task.ts';
 import { MARK_DISTANCE_MS_MAX, SegmentWriter, type WriterContext } from './segment-writer.ts';
+import type { Reliance } from './timeline-checker.ts';
 import { findTimelineEnd, type SavedEnd } from './timeline-end.ts';
 
 const FLUSH_MS = 4000;
@@ -43,6 +44,8 @@ export class KeyspaceFollower {
   /** The id of the timeline that the keyspace has left. */
   #ended: string | undefined;
   #saved: (SavedEnd & Pick<Timeline, 'timelineId'>) | undefined;
+  /** Why the changes cannot be restored from this backup. A newer one does not have the problem. */
+  #damage: { readonly backup: string; readonly reason: string } | undefined;
   /** These two are on the monotonic clock. */
   #coveredUntil: number;
   #flushedAt: number;
@@ -79,6 +82,18 @@ export class KeyspaceFollower {
     const gaplessFrom = Math.max(saved.gaplessFrom, first.at);
     const until = Math.max(saved.mark.at, first.at);
     return { lagMs, problem, period: { from, gaplessFrom, until } };
+  }
+
+  get reliance(): Reliance | undefined {
+    const base = this.#bases().at(-1);
+    if (base === undefined) return undefined;
+    return {
+      base,
+      saved: this.#saved?.timelineId === base.timelineId ? this.#saved.position : undefined,
+      onDamage: (reason) => {
+        this.#damage = { backup: base.backup.name, reason };
+      },
+    };
   }
 
   /** Runs until `stop`, then saves the last changes. Only the context's signal aborts that save. */
@@ -174,7 +189,9 @@ export class KeyspaceFollower {
     const { revision } = marked.configTag === head.configTag ? head : marked;
     const isBehind = (): boolean =>
       writer.position.revision <= revision && !this.#tasks.mark.failure;
-    const gap = isBehind() ? await this.#read(writer, { ...head, revision }) : undefined;
+    const gone = isBehind() ? await this.#read(writer, { ...head, revision }) : undefined;
+    const isDamaged = this.#damage?.backup === this.#bases().at(-1)?.backup.name;
+    const gap = gone ?? (isDamaged ? this.#damage?.reason : undefined);
     for (const mark of marks) {
       if (mark.revision >= writer.position.revision) break;
       const { lastMark } = writer;
