@@ -63,7 +63,8 @@ export class WindowPruner {
     if (context.fullBackups.isBusy) return;
     if (expired.length > 0 || !this.#isClean) {
       this.#isClean = false;
-      const { deleted, chunksKeptBecause } = await pruneBackups({ ...context, expired });
+      const lockId = context.fullBackups.newPruneLockId();
+      const { deleted, chunksKeptBecause } = await pruneBackups({ ...context, expired, lockId });
       for (const { name } of deleted) notify(context, `Deleted backup ${name}`);
       if (chunksKeptBecause !== undefined) throw new MatrixError('UNAVAILABLE', chunksKeptBecause);
       this.#isClean = true;

@@ -17,9 +17,9 @@ export class Deleter {
   readonly #context: BackupContext;
   #isFull = false;
 
-  constructor(context: BackupContext) {
+  constructor(context: BackupContext, lockId: string | undefined) {
     this.#context = context;
-    this.lock = new LocationLock(context, { kind: 'prune' });
+    this.lock = new LocationLock(context, { kind: 'prune', id: lockId });
   }
 
   /** Whether the last attempt to write the lock found no space. */
