@@ -36,8 +36,6 @@ export type PruneOptions = BackupContext &
     readonly isDryRun?: boolean;
     /** How long the chunks of an interrupted backup stay. By default a day, or 0 on a full disk. */
     readonly graceMs?: number | undefined;
-    /** By default a random one. */
-    readonly lockId?: string;
   };
 
 export interface PruneResult extends Pick<Selection, 'kept' | 'deleted' | 'unreadable'> {
@@ -90,7 +88,7 @@ async function pruneUnderLock(
   options: PruneOptions,
   prepared: Pick<Locked, 'timelines' | 'checker'>,
 ): Promise<LockedResult> {
-  const deleter = new Deleter(options, options.lockId);
+  const deleter = new Deleter(options);
   if (options.isDryRun === true) {
     const survey = await deleter.lock.survey(options.clock.wallNow());
     return prune(options, { ...survey, conflict: undefined, deleter, ...prepared });

@@ -6,7 +6,6 @@ import { segmentNameOf } from '../../../src/lib/backup/format/object-names.ts';
 import type { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { verifyLocation } from '../../../src/lib/backup/verify-location.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { DAY_MS, SAVED_MS, startFollowed, TIME } from './followed-cluster.ts';
 import { startBackups } from './keyspace-backup-cluster.ts';
@@ -188,23 +187,6 @@ test('a lost chunk of the newest backup starts a new timeline', async (t) => {
   await write('second');
   await cluster.run(SAVED_MS);
   assert.equal(await restored(), 'key=second');
-});
-
-test('a follower does not suspect its own prune of having been killed', async (t) => {
-  const { follow, objects, notices, store, cluster, context } = await startFollowed(t);
-  const remove = store.delete.bind(store);
-  let waits = 0;
-  t.mock.method(store, 'delete', async (name: string) => {
-    if (name.startsWith('locks/prune')) {
-      await sleep(context.clock, 7000);
-      waits += objects(/^locks\/create/).length;
-    }
-    await remove(name);
-  });
-  await follow({ keep: 1, fullEveryMs: 8000 });
-  await cluster.run(12_000);
-  assert.equal(waits, 1);
-  assert.doesNotMatch(notices.join('\n'), /killed/);
 });
 
 function flipBit({ objects }: MemoryStore, name: string): void {

@@ -14,7 +14,6 @@ import {
 import { type FollowedBase, followedBasesOf } from '../format/base.ts';
 import type { BackupSummary } from '../format/manifest.ts';
 import { isUnnamed } from '../format/manifest-owner.ts';
-import { newLockId } from '../format/object-names.ts';
 import { listBackups } from '../list-backups.ts';
 import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { noteOtherSchedules } from '../retention/other-schedules.ts';
@@ -54,7 +53,6 @@ export class FullBackups {
   readonly #listings = new Slots(1);
   #listed: readonly BackupSummary[] = [];
   #running = 0;
-  #pruneLockId: string | undefined;
 
   constructor(options: FullBackupOptions) {
     this.#options = options;
@@ -73,12 +71,6 @@ export class FullBackups {
   basesOf(name: string, cluster: ClusterIdentity | undefined): readonly FollowedBase[] {
     const bases = this.#bases.get(name) ?? [];
     return bases.filter(({ backup }) => !cluster || mayBeSameCluster(backup, cluster));
-  }
-
-  /** Returns the id for the lock of this process's next prune, which its backups then recognize. */
-  newPruneLockId(): string {
-    this.#pruneLockId = newLockId(this.#options.random);
-    return this.#pruneLockId;
   }
 
   /** Names what an older release or another retention may have left behind. */
@@ -120,8 +112,7 @@ export class FullBackups {
   }
 
   #copy(name: string, request: BackupRequest): Promise<BackupSummary> {
-    const isOwnLock = (object: string): boolean => object.endsWith(`-${this.#pruneLockId}`);
-    const options = { ...this.#options, listed: this.#listed, isOwnLock };
+    const options = { ...this.#options, listed: this.#listed };
     return withLockedLocation(options, (location) => {
       const copy = { ...options, ...location.upload, advance: startProgress(options, 0) };
       return withRestarts(copy, async (attempt) => {

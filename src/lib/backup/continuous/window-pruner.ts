@@ -63,8 +63,7 @@ export class WindowPruner {
     if (context.fullBackups.isBusy) return;
     if (expired.length > 0 || !this.#isClean) {
       this.#isClean = false;
-      const lockId = context.fullBackups.newPruneLockId();
-      const { deleted, chunksKeptBecause } = await pruneBackups({ ...context, expired, lockId });
+      const { deleted, chunksKeptBecause } = await pruneBackups({ ...context, expired });
       for (const { name } of deleted) notify(context, `Deleted backup ${name}`);
       if (chunksKeptBecause !== undefined) throw new MatrixError('UNAVAILABLE', chunksKeptBecause);
       this.#isClean = true;

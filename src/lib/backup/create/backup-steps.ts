@@ -46,8 +46,6 @@ export interface BackupOptions extends BackupContext {
   readonly chunkBytes?: number;
   /** The backups of the location, if the caller has just listed them. */
   readonly listed?: readonly BackupSummary[];
-  /** Whether a prune of this process holds the lock. Waiting for that one needs no notice. */
-  readonly isOwnLock?: (object: string) => boolean;
 }
 
 export interface BackupResult extends Readonly<UploadCounts> {
@@ -120,18 +118,16 @@ export function checkSameKey(
 }
 
 /** Returns the time on the storage's clock. */
-async function acquireAfterPrunes(context: BackupOptions, lock: LocationLock): Promise<number> {
+async function acquireAfterPrunes(context: BackupContext, lock: LocationLock): Promise<number> {
   const { clock, store } = context;
   const giveUpAt = clock.now() + PRUNE_WAIT_MS_MAX;
-  let hasNotified = false;
   for (let round = 0; ; round += 1) {
     const { now, conflict } = await lock.acquire();
     if (conflict === undefined) return now;
     const prune = `a prune of ${store.location} (${conflict})`;
     if (clock.now() >= giveUpAt)
       throw new MatrixError('UNAVAILABLE', `Gave up waiting for ${prune}`);
-    if (!hasNotified && !context.isOwnLock?.(conflict)) {
-      hasNotified = true;
+    if (round === 0) {
       const minutes = LOCK_EXPIRY_MS / 60_000;
       notify(context, `Waiting for ${prune}. If it was killed, its lock expires in ${minutes} min`);
     }
@@ -152,7 +148,7 @@ export async function manifestOf(
 }
 
 async function commit(
-  options: BackupOptions,
+  options: BackupContext,
   {
     content,
     lock,

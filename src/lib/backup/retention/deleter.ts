@@ -17,9 +17,9 @@ export class Deleter {
   readonly #context: BackupContext;
   #isFull = false;
 
-  constructor(context: BackupContext, lockId: string | undefined) {
+  constructor(context: BackupContext) {
     this.#context = context;
-    this.lock = new LocationLock(context, { kind: 'prune', id: lockId });
+    this.lock = new LocationLock(context, { kind: 'prune' });
   }
 
   /** Whether the last attempt to write the lock found no space. */
