@@ -1,5 +1,14 @@
 import assert from 'node:assert/strict';
-import { chmod, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises';
+import {
+  chmod,
+  mkdir,
+  mkdtemp,
+  open as openFile,
+  readdir,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
@@ -32,6 +41,15 @@ describe('DirectoryStore', () => {
       assert.deepEqual(await Promise.all(['', 'a', 'a/b'].map(modeOf)), modes);
     });
   }
+
+  it('reports a file that the disk cannot read as corrupt', async (t) => {
+    const { store } = await open(t);
+    await store.put('a', utf8('1'));
+    await using file = await openFile(join(store.location, 'a'));
+    const failure = Object.assign(new Error('i/o error'), { code: 'EIO' });
+    t.mock.method(Object.getPrototypeOf(file), 'read', () => Promise.reject(failure));
+    await assert.rejects(store.get('a', 1), { reason: 'corrupt', object: 'a' });
+  });
 
   it('rejects names that leave the directory', async (t) => {
     const { parent, store } = await open(t);

@@ -8,6 +8,7 @@ import { ignoring, systemCodeOf } from '../../kernel/error-text.ts';
 import { type ErrorCode, invalid, MatrixError } from '../../kernel/errors.ts';
 import type { Random } from '../../kernel/random.ts';
 import type { ObjectStore, StoredObject } from '../api/object-store.ts';
+import { corruptObject } from '../backup-error.ts';
 import { CHANGES, newTemporaryObject } from '../format/object-names.ts';
 import { throwIfCancelled } from '../tasks/cancellation.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
@@ -92,6 +93,8 @@ export class DirectoryStore implements ObjectStore {
       }
     } catch (error) {
       if (systemCodeOf(error) === 'ENOENT') return undefined;
+      // This is how a bad sector, or a file system with checksums, reports damage.
+      if (systemCodeOf(error) === 'EIO') throw corruptObject(name, 'the disk cannot read it (EIO)');
       throw translate(error, `read ${path}`);
     }
   }
