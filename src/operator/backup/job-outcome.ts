@@ -82,7 +82,9 @@ function successOf(
 /** The state of a Job does not follow mkv if a sidecar keeps running, or fails. */
 export function exitBesideSidecar(pod: Pod, now: number): Exit | undefined {
   const exit = hasSidecar(pod) ? exitOf(pod) : undefined;
-  return exit && now - timeOf(exit.finishedAt) >= SIDECAR_MS ? exit : undefined;
+  const mayStillEnd =
+    pod.status?.phase === 'Running' && now - timeOf(exit?.finishedAt) < SIDECAR_MS;
+  return mayStillEnd ? undefined : exit;
 }
 
 export function hasSidecar({ status }: Pod): boolean {

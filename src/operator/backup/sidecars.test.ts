@@ -78,6 +78,11 @@ test('a restore completes although its sidecar keeps running, and then deletes i
   assert.deepEqual(restoreAt(6, pod, plan.status).deletions, [RESTORE_JOB]);
 });
 
+test('a restore completes at once if its last attempt ends with a failed sidecar', () => {
+  const pod = podOf(0, { ...RESULT, outcome: 'restored' }, { terminated: { exitCode: 1 } });
+  assert.equal(restoreAt(5.1, pod).status.phase, 'Completed');
+});
+
 test('a restore that has failed at once comes back to end its sidecar', () => {
   const pod = podOf(2, { error: 'Wrong key' });
   const { status } = restoreAt(5.1, pod);
