@@ -212,12 +212,15 @@ test('a backup of a cluster chooses whose latest state is restored', async (t) =
   await world.cluster.run(MINUTE_MS);
   const follower = await follow();
   const { name } = (await world.backUp()).backup;
+  await world.create('unfollowed');
+  await world.backUp();
   await write('changed');
   await follower.stop();
 
   const empty = await startBackups({ store, wallTime: TIME + DAY_MS }, { awaitsRestore: true });
   await assert.rejects(empty.restore(), { text: /--backup, and add --at latest/ });
   await empty.restore({ name, isLatest: true });
+  assert.deepEqual(await empty.phases(), ['k open', 'unfollowed open']);
   assert.deepEqual(await empty.pairs(), ['key=changed']);
   assert.equal(await restored({ name, moment: 'latest' }), 'key=changed');
 });

@@ -10,6 +10,7 @@ import { type BackupList, listBackups } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
 import { readSegments } from '../location/segments.ts';
 import { findDeletion, listFollowedKeyspaces } from '../location/timelines.ts';
+import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { checkNothingLater, type Found, findLatest } from '../timeline/find-latest.ts';
 import { findMoment } from '../timeline/find-moment.ts';
@@ -66,10 +67,15 @@ export async function chooseKeyspaces(
 
 /** The keyspaces of which the location may have another state than the cluster's backup. */
 async function keyspacesElsewhere(job: Job, { backups }: BackupList): Promise<string[]> {
+  const { summary } = job.manifest;
+  const newest = backups.findLast((one) => !one.onlyKeyspaces && mayBeSameCluster(one, summary));
+  const later =
+    newest && newest.name > summary.name ? await readManifest(job, newest.name) : undefined;
   return [
+    ...(later ? [...job.manifest.keyspaces, ...later.keyspaces].map(({ name }) => name) : []),
     ...backups.flatMap(({ onlyKeyspaces = [] }) => onlyKeyspaces.map(({ name }) => name)),
     ...(await listFollowedKeyspaces(job)),
-    ...(job.manifest.summary.missingKeyspaces ?? []),
+    ...(summary.missingKeyspaces ?? []),
   ];
 }
 
