@@ -35,8 +35,8 @@ export interface Continuity {
   readonly epochs?: readonly Epoch[] | undefined;
 }
 
-/** The owner of the backups that `create` takes without a schedule or a retention. */
-export const UNSCHEDULED = 'unscheduled';
+/** The owner of the backups that `create` takes without a schedule. No resource has this name. */
+export const UNSCHEDULED = '(none)';
 
 /** Names a schedule after its retention, in which two schedules of a location usually differ. */
 export function defaultScheduleOf(

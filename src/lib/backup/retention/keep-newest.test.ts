@@ -10,7 +10,7 @@ async function prune(world: BackupWorld, options = {}): Promise<string[]> {
   return (await world.prune(options)).deleted.map(({ name }) => name);
 }
 
-for (const schedule of ['unscheduled', 'keep-2']) {
+for (const schedule of ['(none)', 'keep-2']) {
   test(`a prune counts the backups of an older release with those of ${schedule}`, () =>
     inWorld(async (world) => {
       const [oldest] = [await backUp(world), await backUp(world), await backUp(world, schedule)];
