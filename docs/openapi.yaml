@@ -1572,6 +1572,9 @@ paths:
                 clientAuthorities:
                   type: string
                   description: With `from`, the client authorities in PEM. A replacement ignores them. It needs cluster version 18.
+                readOnly:
+                  type: boolean
+                  description: With `from`, the keyspace opens read-only. A replacement ignores it. It needs cluster version 18.
       responses:
         '201':
           description: The new keyspace.

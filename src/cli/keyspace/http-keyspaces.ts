@@ -29,7 +29,7 @@ const IDEMPOTENT_POST = { method: 'POST', isIdempotent: true } as const;
 const OLDER_RELEASE =
   'The cluster is too old for keyspaces: a node runs an older release; upgrade all nodes first';
 const NO_INHERITANCE =
-  'Restoring client authorities needs cluster version 18: upgrade all nodes first';
+  'Restoring client authorities or the read-only mode needs cluster version 18: upgrade all nodes first';
 
 /** Deadlines are times on `clock`. */
 export function httpKeyspaceService(
@@ -63,7 +63,7 @@ export function httpKeyspaceService(
     },
     status: async (name, limit) => statusOf(await get(pathOf(name), limit)),
     create: async (request, limit) => {
-      const { name, from, replace, restores, clientAuthorities, ...settings } = request;
+      const { name, from, replace, restores, clientAuthorities, readOnly, ...settings } = request;
       const source = from && { source: from.source, revision: from.revision };
       const body = JSON.stringify({
         name,
@@ -72,6 +72,7 @@ export function httpKeyspaceService(
         ...(replace && { replace }),
         restores,
         clientAuthorities,
+        readOnly,
       });
       const isIdempotent = from !== undefined;
       try {
@@ -79,8 +80,8 @@ export function httpKeyspaceService(
       } catch (error) {
         // A node of 0.2.0 must have the same effect as a newer one below cluster version 18.
         const { text } = MatrixError.from(error);
-        if (!/^Unknown field "(restores|clientAuthorities)"/.test(text)) throw error;
-        if (clientAuthorities !== undefined) throw new MatrixError('UNSUPPORTED', NO_INHERITANCE);
+        if (!/^Unknown field "(restores|clientAuthorities|readOnly)"/.test(text)) throw error;
+        if (clientAuthorities || readOnly) throw new MatrixError('UNSUPPORTED', NO_INHERITANCE);
         return await service.create(
           { name, ...settings, ...(from && { from }), ...(replace && { replace }) },
           limit,

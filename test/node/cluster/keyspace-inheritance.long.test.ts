@@ -78,7 +78,11 @@ test('a read-only keyspace is restored read-only, except as a copy or in place',
   assert.notEqual(await world.configTag(), tag);
 
   await world.remove('k');
-  await world.restoreOne();
+  const beforeOpening = world.intercepted(async (method) => {
+    if (method !== 'open') return;
+    assert.equal((await world.context.keyspaces.status('k', world.limit())).readOnly, true);
+  });
+  await world.restoreOne({ keyspaces: beforeOpening });
   await world.restoreOne({ as: 'copy' });
   assert.equal((await world.status()).readOnly, true);
   assert.equal((await world.status('copy')).readOnly, false);

@@ -63,6 +63,8 @@ export interface KeyspaceImport {
 export interface KeyspaceInheritance {
   /** See `KeyspaceChanges`. A replacement ignores them, so that it revives no removed authority. */
   readonly clientAuthorities?: string;
+  /** The source of a move must not return as a second writable copy. A replacement ignores it. */
+  readonly readOnly?: boolean;
   /**
    * See `KeyspaceStatus.restores`. A replacement adds them to the keyspace's own. Below cluster
    * version 18 they are ignored, and a keyspace remembers only its last restore.

@@ -17,7 +17,6 @@ import { base64In, toBase64 } from '../api/base64.ts';
 export interface KeyspaceConfig extends KeyspaceSettings, KeyspaceInheritance {
   /** See `KeyspaceService.users`. Absent if there are none. */
   readonly users?: Uint8Array;
-  readonly readOnly?: true;
 }
 
 export function configToJson(config: KeyspaceConfig): JsonObject {

@@ -115,6 +115,10 @@ export async function createKeyspace(context: ImportContext, job: Import): Promi
     const remedy = `\`mkv keyspace set ${name} --client-ca FILE\``;
     notify(context, `Keyspace ${name} does not get the backup's client authorities: see ${remedy}`);
   }
+  if (request.readOnly) {
+    const remedy = `\`mkv keyspace set ${name} --no-read-only\` allows writes`;
+    notify(context, `Keyspace ${name} is read-only, as in the backup: ${remedy}`);
+  }
   return status;
 }
 
@@ -124,12 +128,13 @@ export async function createKeyspace(context: ImportContext, job: Import): Promi
  */
 function inheritanceOf({ name, keyspace, restoreId, isReplacement }: Import): KeyspaceInheritance {
   if (name !== keyspace.name) return {};
-  const { clientAuthorities } = keyspace.config;
+  const { clientAuthorities, readOnly } = keyspace.config;
   // This restore counts only once it has finished here.
   const restores = keyspace.config.restores?.filter((id) => id !== restoreId);
   return {
     ...(restores && { restores }),
     ...(clientAuthorities && !isReplacement && { clientAuthorities }),
+    ...(readOnly && !isReplacement && { readOnly }),
   };
 }
 
@@ -175,21 +180,12 @@ export async function checkCounts(
   throw new MatrixError('INTERNAL', text);
 }
 
-export async function openKeyspace(context: ImportContext, job: Import): Promise<void> {
-  const { name, keyspace, isReplacement } = job;
-  const { users = EMPTY, readOnly } = keyspace.config;
-  await callWithRetries(context, {
-    action: `open keyspace ${name}`,
-    call: (call) => context.keyspaces.open({ name, source: sourceOf(job), users }, call),
+export function openKeyspace(context: ImportContext, job: Import): Promise<void> {
+  const { users = EMPTY } = job.keyspace.config;
+  return callWithRetries(context, {
+    action: `open keyspace ${job.name}`,
+    call: (call) => context.keyspaces.open({ name: job.name, source: sourceOf(job), users }, call),
   });
-  if (!readOnly || isReplacement || name !== keyspace.name) return;
-  // It may be the source of a move, and must not return as a second writable copy.
-  await callWithRetries(context, {
-    action: `make keyspace ${name} read-only`,
-    call: (call) => context.keyspaces.configure({ name, readOnly }, call),
-  });
-  const remedy = `\`mkv keyspace set ${name} --no-read-only\` allows writes`;
-  notify(context, `Keyspace ${name} is read-only, as in the backup: ${remedy}`);
 }
 
 export async function loadedSoFar(

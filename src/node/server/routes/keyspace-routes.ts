@@ -86,6 +86,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
           'replace',
           'restores',
           'clientAuthorities',
+          'readOnly',
           ...SETTINGS,
         ]);
         const from = 'from' in json && { from: readImport(json['from']) };
@@ -101,6 +102,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
         audit({ keyspace: name, ...details, ...auditedAuthorities(pem) });
         const inheritance = {
           ...(pem !== undefined && { clientAuthorities: pem }),
+          ...('readOnly' in json && { readOnly: booleanField(json, 'readOnly') }),
           ...('restores' in json && { restores: stringsField(json, 'restores') }),
         };
         return jsonResponse(await keyspaces.create({ ...request, ...inheritance }, context), 201);

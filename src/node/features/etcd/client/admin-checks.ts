@@ -78,11 +78,11 @@ export function authSettingsOf(changes: KeyspaceChanges): KeyspaceAuthSettings |
 }
 
 export function inheritanceOf(request: KeyspaceCreation): Required<KeyspaceInheritance> {
-  const { from, restores = [], clientAuthorities: pem = '' } = request;
-  if (from === undefined && restores.length + pem.length > 0)
-    throw invalid('Only an import can have restores and client authorities');
+  const { from, restores = [], clientAuthorities: pem = '', readOnly = false } = request;
+  if (from === undefined && (restores.length + pem.length > 0 || readOnly))
+    throw invalid('Only an import can begin with restores, client authorities or readOnly');
   for (const id of restores) checkRestoreId(id);
-  return { restores, clientAuthorities: pem && checkAuthorities(pem) };
+  return { restores, clientAuthorities: pem && checkAuthorities(pem), readOnly };
 }
 
 /** Keeps only the certificates, in case the text also contains a private key. */

@@ -77,7 +77,10 @@ const FEATURES = {
   readOnly: { subject: 'A read-only keyspace', version: READ_ONLY_VERSION },
   amend: { subject: 'A live move', version: AMENDMENT_VERSION },
   replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
-  inherit: { subject: 'Restoring client authorities', version: INHERITANCE_VERSION },
+  inherit: {
+    subject: 'Restoring client authorities or the read-only mode',
+    version: INHERITANCE_VERSION,
+  },
   drop: { subject: 'Dropping a shard with its keyspace', version: PROMPT_DROP_VERSION },
   giveUp: { subject: 'Giving up a keyspace', version: CATALOG_VERSION },
 };
@@ -128,7 +131,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     const state = { ...KeyspaceState.decode(EMPTY), id, source, ...settings };
     const inheritance = { source, ...inheritanceOf(request) };
     await this.#requireSupport(request, limit);
-    if (inheritance.clientAuthorities !== '')
+    if (isEssential(inheritance))
       await this.#gate.run('inherit', contextOf(name, limit), () => Promise.resolve());
     if (request.replace === true && (await this.#replace(request, limit)))
       return await this.#inherit(
@@ -341,15 +344,14 @@ export class KeyspaceAdmin implements KeyspaceService {
   ): Promise<KeyspaceStatus> {
     const { name } = status;
     const restores = joinRestores(inheritance.restores, status.restores ?? []);
-    const hasAuthorities = inheritance.clientAuthorities !== '';
-    if (restores.length === 0 && !hasAuthorities) return status;
+    if (restores.length === 0 && !isEssential(inheritance)) return status;
     const action = { case: 'inherit', value: { ...inheritance, restores } } as const;
     try {
       await this.#gate.run('inherit', contextOf(name, limit), () =>
         this.#command(name, action, limit),
       );
     } catch (error) {
-      if (hasAuthorities || !hasCode(error, 'UNSUPPORTED')) throw error;
+      if (isEssential(inheritance) || !hasCode(error, 'UNSUPPORTED')) throw error;
     }
     return await this.#statusAfter('changed', name, limit);
   }
@@ -439,4 +441,9 @@ export function contextOf(
   { deadline, signal, isTenant }: ReadLimit,
 ): KeyspaceContext {
   return { keyspace, deadline, isPrivileged: isTenant !== true, ...(signal && { signal }) };
+}
+
+/** Whether the import must fail if the cluster cannot store its inheritance yet. */
+function isEssential({ clientAuthorities, readOnly }: Required<KeyspaceInheritance>): boolean {
+  return clientAuthorities !== '' || readOnly;
 }

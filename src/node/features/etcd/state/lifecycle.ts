@@ -135,9 +135,12 @@ export class Lifecycle {
     state.maxTxnOps = settings.maxTxnOps ?? state.maxTxnOps;
   }
 
-  inherit({ source, restores, clientAuthorities }: KeyspaceInheritance): void {
+  inherit({ source, restores, clientAuthorities, readOnly }: KeyspaceInheritance): void {
     const isLoading = this.state.phase === KeyspacePhase.LOADING && source === this.state.source;
-    if (isLoading) this.setAuth(withAuthorities(this.auth, clientAuthorities));
+    if (isLoading) {
+      this.setAuth(withAuthorities(this.auth, clientAuthorities));
+      this.state.readOnly = readOnly;
+    }
     if (isLoading || this.#replacementFrom(source) !== undefined) this.#setRestores(restores);
   }
 
