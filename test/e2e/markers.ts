@@ -52,7 +52,7 @@ process.on('SIGTERM', () => {
 });
 
 const client: { readonly connect: typeof connect } = await import(libraryPath);
-let clusterId = await readClusterId();
+let clusterId = await awaitClusterId();
 let kv = await client.connect(options);
 console.log('Writing markers');
 const [http, library] = await Promise.all([
@@ -110,6 +110,17 @@ async function writeWithLibrary(key: string): Promise<void> {
 
 async function readClusterId(): Promise<string> {
   return (JSON.parse(await call('/v1/cluster')) as { readonly clusterId: string }).clusterId;
+}
+
+/** A Node that has just joined runs pods before it has routes. LoadPod limits the wait. */
+async function awaitClusterId(): Promise<string> {
+  try {
+    return await readClusterId();
+  } catch (error) {
+    console.log(`Waiting for the Service: ${describe(error)}`);
+    await pause(CALL_MS / 4);
+    return await awaitClusterId();
+  }
 }
 
 async function readBack(): Promise<ReadonlySet<string>> {
