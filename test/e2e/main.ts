@@ -20,7 +20,8 @@ import { type Session, sessionVariable } from './session.ts';
 import { findPlace, prepare } from './set-up.ts';
 
 const EXIT = { good: 0, bad: 1, usage: 2, interrupted: 130 } as const;
-const SCENARIO_MS = 1_200_000;
+/** Ends a scenario that hangs. On two slow cores, twenty control planes start in 15 minutes. */
+const SCENARIO_MS = 1_800_000;
 const PROXY_MS = 10_000;
 
 const stop = new AbortController();
