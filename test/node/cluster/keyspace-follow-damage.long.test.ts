@@ -193,3 +193,18 @@ function flipBit({ objects }: MemoryStore, name: string): void {
   const { bytes } = must(objects.get(name), 'It was listed');
   bytes[20] = (bytes[20] ?? 0) ^ 1;
 }
+
+test('a keyspace without a timeline gets one soon after a long failure of the location', async (t) => {
+  const { follow, backups, store, cluster } = await startFollowed(t);
+  const put = store.put.bind(store);
+  const outage = t.mock.method(store, 'put', (name: string, bytes: Uint8Array) =>
+    name.startsWith('backups/')
+      ? Promise.reject(new MatrixError('DISK_FULL', 'Full'))
+      : put(name, bytes),
+  );
+  await follow();
+  await cluster.run(70_000);
+  outage.mock.restore();
+  await cluster.run(12_000);
+  assert.equal((await backups()).length, 1);
+});

@@ -108,7 +108,8 @@ export class KeyspaceFollower {
       if (backup.isNeeded()) {
         // A retry must not be skipped, because that would count as a success.
         const isUrgent = this.#bases().length === 0;
-        backUp.start(isUrgent || backUp.failure ? create : () => limits.tryRoutineBackup(create));
+        const work = isUrgent || backUp.failure ? create : () => limits.tryRoutineBackup(create);
+        backUp.start(work, isUrgent);
       }
       await sleep(clock, limits.markMs, stop);
     }

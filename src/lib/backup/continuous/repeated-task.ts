@@ -6,6 +6,8 @@ import { MatrixError } from '../../kernel/errors.ts';
 import { type BackupContext, notify } from '../context.ts';
 
 const DELAY_MS_MIN = 1000;
+/** An urgent run waits no longer than this, or than the failed one took, which bounds its load. */
+const URGENT_DELAY_MS = 10_000;
 
 export interface RepeatedTaskOptions {
   /** Completes "Cannot ...". */
@@ -14,13 +16,18 @@ export interface RepeatedTaskOptions {
   readonly delayMsMax: number;
 }
 
+interface Failure {
+  readonly error: MatrixError;
+  readonly at: number;
+  readonly tookMs: number;
+  readonly delayMs: number;
+}
+
 export class RepeatedTask {
   readonly #context: BackupContext;
   readonly #options: RepeatedTaskOptions;
   #running: Promise<void> | undefined;
-  #failure:
-    | { readonly error: MatrixError; readonly delayMs: number; readonly at: number }
-    | undefined;
+  #failure: Failure | undefined;
   #bug: AssertionError | undefined;
 
   constructor(context: BackupContext, options: RepeatedTaskOptions) {
@@ -34,10 +41,13 @@ export class RepeatedTask {
   }
 
   /** Starts the work in the background, unless it runs or has just failed. */
-  start(work: () => Promise<void>): void {
+  start(work: () => Promise<void>, isUrgent = false): void {
     if (this.#bug !== undefined) throw this.#bug;
-    const failure = this.#failure;
-    if (failure !== undefined && this.#context.clock.now() < failure.at + failure.delayMs) return;
+    if (this.#failure !== undefined) {
+      const { at, tookMs, delayMs } = this.#failure;
+      const waitMs = isUrgent ? Math.min(delayMs, Math.max(URGENT_DELAY_MS, tookMs)) : delayMs;
+      if (this.#context.clock.now() < at + waitMs) return;
+    }
     this.#begin(work);
   }
 
@@ -54,10 +64,11 @@ export class RepeatedTask {
   }
 
   #begin(work: () => Promise<void>): void {
+    const startedAt = this.#context.clock.now();
     this.#running ??= work()
       .then(
         () => this.#succeed(),
-        (error: unknown) => this.#fail(error),
+        (error: unknown) => this.#fail(error, startedAt),
       )
       .finally(() => {
         this.#running = undefined;
@@ -69,7 +80,7 @@ export class RepeatedTask {
     this.#failure = undefined;
   }
 
-  #fail(thrown: unknown): void {
+  #fail(thrown: unknown, startedAt: number): void {
     const { clock, signal } = this.#context;
     if (thrown instanceof AssertionError) {
       this.#bug = thrown;
@@ -82,6 +93,6 @@ export class RepeatedTask {
       notify(this.#context, `Cannot ${action}, retrying: ${error.text}`);
     }
     const delayMs = Math.min(delayMsMax, 2 * (this.#failure?.delayMs ?? 0) || DELAY_MS_MIN);
-    this.#failure = { error, delayMs, at: clock.now() };
+    this.#failure = { error, at: clock.now(), tookMs: clock.now() - startedAt, delayMs };
   }
 }
