@@ -3,7 +3,7 @@
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { eraseKeyspace } from '../../lib/backup/erase-keyspace.ts';
 import { type PruneResult, pruneBackups } from '../../lib/backup/prune-backups.ts';
-import type { KeepNewest } from '../../lib/backup/retention/keep-newest.ts';
+import type { Pruner } from '../../lib/backup/retention/ownership.ts';
 import type { DeleteNamed } from '../../lib/backup/retention/select-backups.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
@@ -20,7 +20,7 @@ interface PruneOptions extends StorageOptions {
 }
 
 export async function runPrune(
-  options: PruneOptions & (KeepNewest | DeleteNamed),
+  options: PruneOptions & (Pruner | DeleteNamed),
   context: CommandContext,
 ): Promise<void> {
   const { grace: graceMs, dryRun: isDryRun = false } = options;

@@ -19,7 +19,7 @@ import {
   type KeyspaceRestoreOptions,
   restoreKeyspace,
 } from '../../../src/lib/backup/restore/restore-keyspace.ts';
-import type { KeepNewest } from '../../../src/lib/backup/retention/keep-newest.ts';
+import type { Pruner } from '../../../src/lib/backup/retention/ownership.ts';
 import { KEY } from '../../../src/lib/backup/testing/backup-world.ts';
 import type { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { EMPTY, toHex } from '../../../src/lib/kernel/bytes.ts';
@@ -58,7 +58,7 @@ export async function startBackups(
     },
     backUpOnly: (names: readonly string[], options: Partial<KeyspaceBackupOptions> = {}) =>
       cluster.settle(createKeyspaceBackup({ ...context, names, ...options })),
-    prune: (options: Partial<KeepNewest> = {}) =>
+    prune: (options: Partial<Pruner> = {}) =>
       cluster.settle(pruneBackups({ ...context, keep: 1, graceMs: 0, ...options })),
     restore: (options: Partial<RestoreOptions> = {}) =>
       cluster.settle(restoreBackup({ ...context, restore: node.restore, ...options })),

@@ -1,45 +1,26 @@
 // The rule of `--keep`: a schedule prunes only its own backups, by their number or by its window.
 
 import type { BackupContext } from '../context.ts';
-import { continuedBy } from '../format/base.ts';
 import type { BackupSummary, Manifest } from '../format/manifest.ts';
-import { defaultScheduleOf, isUnnamed, UNSCHEDULED } from '../format/manifest-owner.ts';
+import { isUnnamed } from '../format/manifest-owner.ts';
 import type { Timeline } from '../format/object-names.ts';
 import { listBackups } from '../list-backups.ts';
 import { isIntact, listChunks } from '../location/chunks.ts';
 import type { ChunkChecker } from './chunk-checker.ts';
 import { InstanceGroups } from './cluster-instances.ts';
 import { noteOtherSchedules, unknownSchedule } from './other-schedules.ts';
+import { ownershipOf, type Pruner } from './ownership.ts';
 import { Replacements } from './replacements.ts';
-import { Surplus, type SurplusOptions } from './surplus.ts';
+import { Surplus } from './surplus.ts';
 import { findExpired, seriesIn } from './window.ts';
 
-export interface KeepNewest extends Pick<SurplusOptions, 'created'> {
-  /** For a continuous backup, its window in multiples of the time between its full backups. */
-  readonly keep: number;
-  /** Prunes only this schedule. By default each one without a name, separately. */
-  readonly schedule?: string | undefined;
-}
-
 export async function keepNewest(
-  options: BackupContext & KeepNewest & { readonly checker: ChunkChecker },
+  options: BackupContext & Pruner & { readonly checker: ChunkChecker },
   timelines: readonly Timeline[],
 ): Promise<{ isObsolete(manifest: Manifest): Promise<boolean>; finish(): void }> {
   const { keep, schedule, created } = options;
-  const isContinued = continuedBy(created ? timelines : []);
   const backups = created ? [] : (await listBackups(options)).backups;
-  // Older releases recorded no schedule, so their backups count for the unnamed one that follows
-  // them, unless changes continue them.
-  const byCount = defaultScheduleOf(keep);
-  const isCounting = created || schedule || backups.some((one) => one.schedule === byCount);
-  const heir = isCounting ? byCount : UNSCHEDULED;
-  const ownerOf = (backup: BackupSummary): string | undefined =>
-    backup.schedule ?? (isContinued(backup) ? undefined : heir);
-  const isOwn = (backup: BackupSummary): boolean => {
-    if (schedule !== undefined) return ownerOf(backup) === schedule;
-    // The window of a follower with --keep is its own business, unless the user names it.
-    return backup.continuous ? backup.schedule === undefined : isUnnamed(backup);
-  };
+  const { ownerOf, isOwn } = ownershipOf(options, backups, timelines);
   const own = backups.filter(isOwn);
   // Without any backup, a prune still deletes the chunks of failed ones.
   if (schedule !== undefined && own.length === 0 && backups.length > 0) {

@@ -12,9 +12,10 @@ import {
   type UnreadableBackup,
 } from '../location/manifests.ts';
 import type { ChunkChecker } from './chunk-checker.ts';
-import { type KeepNewest, keepNewest } from './keep-newest.ts';
+import { keepNewest } from './keep-newest.ts';
+import type { Pruner } from './ownership.ts';
 
-export type Retention = KeepNewest | DeleteNamed | DeleteExpired;
+export type Retention = Pruner | DeleteNamed | DeleteExpired;
 
 export interface DeleteNamed {
   readonly names: readonly string[];

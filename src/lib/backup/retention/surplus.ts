@@ -8,7 +8,7 @@ import { LastCopies } from './last-copies.ts';
 import { DELETE_ADVICE } from './other-schedules.ts';
 import { type Counters, isAhead } from './undone-writes.ts';
 
-export interface SurplusOptions extends BackupContext {
+interface SurplusOptions extends BackupContext {
   readonly keep: number;
   /** The name of a new backup. Only older ones of the same cluster or keyspaces are surplus. */
   readonly created?: string;
