@@ -2,11 +2,9 @@
 // only names and manifests, one request at a time, so that it delays no follower.
 
 import { type ChangePosition, comparePositions } from '../../api/keyspace/change-service.ts';
-import { asResult, BackupError } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import type { FollowedBase } from '../format/base.ts';
-import { isIntact, listChunks } from '../location/chunks.ts';
-import { readManifest } from '../location/manifests.ts';
+import { listChunks, readIntactManifest } from '../location/chunks.ts';
 import { listSegments } from '../location/segments.ts';
 import { chainFrom } from '../timeline/periods.ts';
 
@@ -52,8 +50,7 @@ export class TimelineChecker {
     { base: { backup } }: Reliance,
     stored: ReadonlyMap<string, number>,
   ): Promise<string | undefined> {
-    const manifest = await readManifest(this.#context, backup.name).catch(asResult);
-    if (!(manifest instanceof BackupError) && isIntact(manifest, stored)) return undefined;
+    if (await readIntactManifest(this.#context, backup.name, stored)) return undefined;
     return `backup ${backup.name} is damaged`;
   }
 

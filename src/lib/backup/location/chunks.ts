@@ -2,7 +2,7 @@
 
 import type { KeyspaceContent } from '../../api/keyspace/keyspace-service.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
-import { BackupError, corruptObject, missingObject } from '../backup-error.ts';
+import { asResult, BackupError, corruptObject, missingObject } from '../backup-error.ts';
 import { type Advance, type BackupContext, startProgress } from '../context.ts';
 import {
   type Chunk,
@@ -11,10 +11,11 @@ import {
   STORED_CHUNK_BYTES_MAX,
 } from '../format/chunk.ts';
 import { decodeKeyspaceKeys, decodeKeyspaceLeases } from '../format/keyspace-entries.ts';
-import { chunksOf } from '../format/manifest.ts';
+import { chunksOf, type Manifest } from '../format/manifest.ts';
 import type { ManifestBody } from '../format/manifest-body.ts';
 import { CHUNKS, chunkIdOf, chunkObject, corruptChunkIdOf } from '../format/object-names.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
+import { readManifest } from './manifests.ts';
 import { readObject, type Storage } from './objects.ts';
 
 const DOWNLOADS_MAX = 4;
@@ -37,6 +38,22 @@ export async function listChunks({ store, signal }: Storage): Promise<Map<string
 /** Whether each chunk of the backup is in the listing, with its size. */
 export function isIntact(backup: ManifestBody, listed: ReadonlyMap<string, number>): boolean {
   return chunksOf(backup).every(({ id, storedBytes }) => listed.get(id) === storedBytes);
+}
+
+/** Undefined if the manifest is unreadable, or the listing lacks one of its chunks. */
+export async function readIntactManifest(
+  context: BackupContext,
+  name: string,
+  listed: ReadonlyMap<string, number>,
+): Promise<Manifest | undefined> {
+  const manifest = await readManifest(context, name).catch(asResult);
+  return manifest instanceof BackupError || !isIntact(manifest, listed) ? undefined : manifest;
+}
+
+/** Only these chunks can make the other backup the better one. */
+export function missingFrom(other: ManifestBody): (chunk: Chunk) => boolean {
+  const shared = new Set(chunksOf(other).map(({ id }) => id));
+  return ({ id }) => !shared.has(id);
 }
 
 /** Returns the verified entries. Throws BackupError. */

@@ -4,7 +4,7 @@
 import { type BackupContext, notify } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';
 import { chunksOf, chunksOfKeyspace, type Manifest, nativeChunksOf } from '../format/manifest.ts';
-import { sizeOf } from '../location/chunks.ts';
+import { missingFrom, sizeOf } from '../location/chunks.ts';
 import type { ChunkChecker } from './chunk-checker.ts';
 
 interface ReplacementOptions extends BackupContext {
@@ -42,8 +42,8 @@ export class Replacements {
   }
 
   async canReplace(manifest: Manifest, group: string): Promise<boolean> {
-    const shared = new Set(chunksOf(manifest).map(({ id }) => id));
-    const isUnknown = ({ id }: Chunk): boolean => !shared.has(id) && !this.#fresh.has(id);
+    const isMissing = missingFrom(manifest);
+    const isUnknown = (chunk: Chunk): boolean => isMissing(chunk) && !this.#fresh.has(chunk.id);
     const unknown = partsOf(manifest, group).flatMap(([part]) => {
       // The oldest usually differs least, and the newest is free if each backup rewrites it all.
       const choices = this.#copies.get(part)?.map((copy) => copy.filter(isUnknown));

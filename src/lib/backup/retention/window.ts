@@ -6,7 +6,7 @@ import { type BackupContext, notify } from '../context.ts';
 import { type FollowedBase, followedBasesOf } from '../format/base.ts';
 import type { Chunk } from '../format/chunk.ts';
 import { type BackupSummary, chunksOf } from '../format/manifest.ts';
-import { isIntact, listChunks } from '../location/chunks.ts';
+import { listChunks, missingFrom, readIntactManifest } from '../location/chunks.ts';
 import { readManifest } from '../location/manifests.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import type { ChunkChecker } from './chunk-checker.ts';
@@ -46,10 +46,9 @@ export async function findExpired(
     { backup: { name } }: FollowedBase,
     older: readonly FollowedBase[],
   ): Promise<boolean> => {
-    const manifest = await readManifest(context, name).catch(asResult);
     chunks ??= listChunks(context);
-    const stored = await chunks;
-    if (!(manifest instanceof BackupError) && isIntact(manifest, stored)) {
+    const manifest = await readIntactManifest(context, name, await chunks);
+    if (manifest !== undefined) {
       const unshared = await findUnshared(context, chunksOf(manifest), older);
       if (await context.checker.areIntact(unshared)) return true;
     }
@@ -69,7 +68,7 @@ export async function findExpired(
   return expired;
 }
 
-/** The chunks that one of the older backups lacks. Only those can make it the better backup. */
+/** The chunks that one of the older backups lacks. */
 async function findUnshared(
   context: BackupContext,
   chunks: readonly Chunk[],
@@ -79,8 +78,7 @@ async function findUnshared(
   for (const { backup } of older) {
     const manifest = await readManifest(context, backup.name).catch(asResult);
     if (manifest instanceof BackupError) continue;
-    const ids = new Set(chunksOf(manifest).map(({ id }) => id));
-    for (const chunk of chunks) if (!ids.has(chunk.id)) unshared.add(chunk);
+    for (const chunk of chunks.filter(missingFrom(manifest))) unshared.add(chunk);
   }
   return [...unshared];
 }
