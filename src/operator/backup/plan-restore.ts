@@ -36,7 +36,7 @@ import {
 } from './restore-mistakes.ts';
 import { receiptOf } from './restore-receipt.ts';
 import { recordedResultOf, recordResult, successIn } from './restore-record.ts';
-import { isKeptAlive, leftoversOf } from './sidecars.ts';
+import { failedLeftoversOf, isKeptAlive, leftoversOf } from './sidecars.ts';
 import { isForSpecOf, restoreJob } from './workloads.ts';
 
 type World = BackupWorld<MatrixKVRestore>;
@@ -86,7 +86,7 @@ function planCurrent(world: World): Plan {
     return {
       ...planWith(world, progress),
       patches: patchesOf(job, world),
-      deletions: leftoversOf(job, world, undefined),
+      deletions: failedLeftoversOf(job, world),
     };
   }
   const earlier = earlierRestore(world);

@@ -13,20 +13,22 @@ import {
   timeOf,
 } from './job-outcome.ts';
 
-/**
- * What to delete, once the status has its result. After a success that is the whole Job, which
- * would count a deleted pod as failed and retry.
- */
+/** What to delete, once the status has its result. */
 export function leftoversOf(
   job: Job,
   world: BackupWorld,
   succeededAt: string | undefined,
 ): readonly (Job | Pod)[] {
-  if (hasEnded(job)) return [];
   const outcome = outcomeOf(job, world);
-  if (outcome.state === 'succeeded') {
-    return timeOf(succeededAt) >= timeOf(outcome.success.completedAt) ? [job] : [];
-  }
+  if (outcome.state !== 'succeeded') return failedLeftoversOf(job, world);
+  // The Job would count a deleted pod as failed and retry, so it is deleted as a whole.
+  const isRecorded = timeOf(succeededAt) >= timeOf(outcome.success.completedAt);
+  return isRecorded && !hasEnded(job) ? [job] : [];
+}
+
+/** The pods whose failure the status has recorded. */
+export function failedLeftoversOf(job: Job, world: BackupWorld): readonly Pod[] {
+  if (hasEnded(job) || outcomeOf(job, world).state === 'succeeded') return [];
   return podsOf(job, world).filter((pod) => {
     const exit = isKeptAlive(pod) && exitBesideSidecar(pod, world.now);
     return exit && timeOf(world.resource.status?.lastFailure?.time) >= timeOf(exit.finishedAt);
