@@ -37,7 +37,8 @@ export async function chooseKeyspaces(
   const { summary, keyspaces } = job.manifest;
   const begun = isResumed ? await findBegun(job) : new Map<string, Choice>();
   const listing = job.name === undefined || job.isLatest ? await listBackups(job) : undefined;
-  const elsewhere = new Set(listing && (await keyspacesElsewhere(job, listing)));
+  const manifestOf = manifestReader(job);
+  const elsewhere = new Set(listing && (await keyspacesElsewhere(job, listing, manifestOf)));
   const items = new Set([...keyspaces.map(({ name }) => name), ...elsewhere, ...begun.keys()]);
   const imports: ImportAt[] = [];
   await forEachConcurrently(
@@ -48,8 +49,7 @@ export async function chooseKeyspaces(
       if (choice !== undefined) found = await findChoice(job, keyspace, choice);
       else if (listing && elsewhere.has(keyspace)) found = await findNewer(job, keyspace, listing);
       if (found === undefined) return;
-      const manifest =
-        found.name === summary.name ? job.manifest : await readManifest(job, found.name);
+      const manifest = await manifestOf(found.name);
       // A restore that has begun cannot choose again, so damage must show now.
       if (!isResumed) for await (const _ of readSegments(job, found.moment?.segments ?? []));
       imports.push(await importAt(job, { manifest, keyspace, moment: found.moment }));
@@ -65,12 +65,27 @@ export async function chooseKeyspaces(
   return imports.sort((a, b) => (a.keyspace.name < b.keyspace.name ? -1 : 1));
 }
 
+type ManifestReader = (name: string) => Promise<Manifest>;
+
+/** Reads each manifest once, because all keyspaces of a cluster may need the same one. */
+function manifestReader(job: Job): ManifestReader {
+  const manifests = new Map([[job.manifest.summary.name, Promise.resolve(job.manifest)]]);
+  return (name) => {
+    const manifest = manifests.get(name) ?? readManifest(job, name);
+    manifests.set(name, manifest);
+    return manifest;
+  };
+}
+
 /** The keyspaces of which the location may have another state than the cluster's backup. */
-async function keyspacesElsewhere(job: Job, { backups }: BackupList): Promise<string[]> {
+async function keyspacesElsewhere(
+  job: Job,
+  { backups }: BackupList,
+  manifestOf: ManifestReader,
+): Promise<string[]> {
   const { summary } = job.manifest;
   const newest = backups.findLast((one) => !one.onlyKeyspaces && mayBeSameCluster(one, summary));
-  const later =
-    newest && newest.name > summary.name ? await readManifest(job, newest.name) : undefined;
+  const later = newest && newest.name > summary.name ? await manifestOf(newest.name) : undefined;
   return [
     ...(later ? [...job.manifest.keyspaces, ...later.keyspaces].map(({ name }) => name) : []),
     ...backups.flatMap(({ onlyKeyspaces = [] }) => onlyKeyspaces.map(({ name }) => name)),
