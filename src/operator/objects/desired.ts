@@ -55,6 +55,8 @@ export interface DesiredInput {
   readonly startFence: Readonly<Record<string, string>>;
   /** The current step, which differs from the spec while the mode changes. */
   readonly tls: PodTls;
+  /** Some pod runs without authentication, or is about to. */
+  readonly isUnprotected: boolean;
   /** The existing StatefulSets, and the pods that are not terminating. */
   readonly sets: Readonly<Record<Component, StatefulSet | undefined>>;
   readonly runningPods: Readonly<Record<Component, readonly Pod[]>>;
@@ -139,8 +141,10 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
 function component(input: DesiredInput, of: Component): readonly KubeObject[] {
   const join = input.isFounded ? { MATRIXKV_JOIN: 'true' } : {};
   const fence = of === 'data' ? input.startFence : {};
+  // Not a flag, which would restart the pods of running clusters, and which old images reject.
+  const consent = input.isUnprotected ? { MATRIXKV_UNPROTECTED: 'true' } : {};
   const name = setName(input.cluster, of);
-  const data = { ...nodeSettings(input, of), ...SAFEGUARDS, ...join, ...fence };
+  const data = { ...nodeSettings(input, of), ...SAFEGUARDS, ...join, ...consent, ...fence };
   const configMap = ownedObject(input.cluster, { ...KINDS.configMap, name }, { data });
   return [configMap, statefulSet(input, of, configHashOf(input, of))];
 }

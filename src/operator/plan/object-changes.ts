@@ -5,7 +5,7 @@ import { isOwnPod } from '../cluster/ownership.ts';
 import type { KubeObject, Pod } from '../kube/objects.ts';
 import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
 import { fenceChangeOf, startFenceOf } from '../model/start-fence.ts';
-import { enablingBlocker, nextMode } from '../model/tls-mode.ts';
+import { enablingBlocker, modesInUse, nextMode } from '../model/tls-mode.ts';
 import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
 import { changesClaimTemplate } from '../objects/claim-template.ts';
 import { type DesiredObjects, desiredObjects } from '../objects/desired.ts';
@@ -57,6 +57,7 @@ export function desiredOf(world: World): DesiredObjects {
     podsOf(world, component).filter(
       (pod) => isOwnPod(pod, world) && !pod.metadata.deletionTimestamp,
     );
+  const mode = nextMode(world);
   const desired = desiredObjects({
     ...world,
     clusterId: clusterIdOf(world),
@@ -71,7 +72,8 @@ export function desiredOf(world: World): DesiredObjects {
     },
     sets: { prophet: setOf(world, 'prophet'), data: setOf(world, 'data') },
     runningPods: { prophet: running('prophet'), data: running('data') },
-    tls: { mode: nextMode(world), accountIssuer: world.tls?.accounts?.issuer },
+    tls: { mode, accountIssuer: world.tls?.accounts?.issuer },
+    isUnprotected: [mode, ...modesInUse(world)].some((one) => one !== 'Require'),
   });
   return { ...desired, shared: [...desired.shared, ...desiredTlsObjects(world)] };
 }

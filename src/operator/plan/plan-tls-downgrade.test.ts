@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '../../lib/kernel/assert.ts';
-import { selectorOf } from '../cluster/names.ts';
-import type { Pod } from '../kube/objects.ts';
-import { modesInUse, nextMode } from '../model/tls-mode.ts';
-import type { World } from '../model/world.ts';
+import { COMPONENTS, selectorOf } from '../cluster/names.ts';
+import type { ConfigMap, Pod } from '../kube/objects.ts';
+import { modeOf, modesInUse, nextMode } from '../model/tls-mode.ts';
+import { podsOf, setOf, type World } from '../model/world.ts';
 import { podOf } from '../testing/test-world.ts';
 import { TlsModel } from '../testing/tls-model.ts';
 import { plan } from './plan.ts';
@@ -69,4 +69,24 @@ test('the NetworkPolicy admits nobody before every node authenticates', () => {
     model.settle(() => (hasPolicy() ? modesInUse(model.world).join('+') : undefined)),
     ['Require'],
   );
+});
+
+test('nodes may start unprotected for as long as a pod or a template lacks authentication', () => {
+  const model = new TlsModel();
+  const settingOf = (component: string): string | undefined => {
+    const settings: ConfigMap | undefined = model.find(`demo-${component}`);
+    return settings?.data?.['MATRIXKV_UNPROTECTED'];
+  };
+  const findStranded = (): string | undefined =>
+    COMPONENTS.find((component) => {
+      const { world } = model;
+      const all = [setOf(world, component)?.spec?.template ?? {}, ...podsOf(world, component)];
+      return all.some((one) => modeOf(one) !== 'Require') && settingOf(component) !== 'true';
+    });
+  model.spec = { tls: {} };
+  assert.deepEqual(model.settle(findStranded), []);
+  assert.deepEqual(COMPONENTS.map(settingOf), [undefined, undefined]);
+  model.spec = {};
+  assert.deepEqual(model.settle(findStranded), []);
+  assert.deepEqual(modesInUse(model.world), ['Off']);
 });
