@@ -1635,7 +1635,7 @@ paths:
               properties:
                 readOnly: { type: boolean, description: 'Stops all writes, lease expiries and compactions, or allows them again. It needs cluster version 16.' }
                 authEnabled: { type: boolean, description: "Like etcd's `AuthEnable` and `AuthDisable`. It adds a missing user `root`, without a password. It needs cluster version 17, like the next one." }
-                clientAuthorities: { type: string, maxLength: 16384, description: 'The authorities in PEM whose client certificates this keyspace accepts. An empty string removes them.' }
+                clientAuthorities: { type: string, maxLength: 16384, description: 'The authorities in PEM whose client certificates this keyspace accepts. They imply `authEnabled`. An empty string removes them.' }
       responses:
         '200':
           description: The changed keyspace.

@@ -24,11 +24,18 @@ export function addAuthOptions(command: Command): Command {
   const description = "require the keyspace's own users, like `etcdctl auth enable`";
   return command
     .addOption(new Option('--etcd-auth <state>', description).choices(['on', 'off']))
-    .option('--client-ca <file>', 'accept the client certificates of the authorities in this file');
+    .option(
+      '--client-ca <file>',
+      'accept the certificates of these authorities; implies --etcd-auth on',
+    );
 }
 
 export async function authSettingsOf({ etcdAuth, clientCa }: AuthOptions): Promise<AuthSettings> {
+  if (etcdAuth === 'off' && typeof clientCa === 'string')
+    throw usageError('--client-ca turns etcd authentication on: omit --etcd-auth off');
   return {
+    // A node of 0.2.0 does not enable it by itself.
+    ...(typeof clientCa === 'string' && { authEnabled: true }),
     ...(etcdAuth !== undefined && { authEnabled: etcdAuth === 'on' }),
     ...(clientCa !== undefined && {
       clientAuthorities: clientCa === false ? '' : await readAuthorities(clientCa),
@@ -47,18 +54,9 @@ async function readAuthorities(path: string): Promise<string> {
   throw usageError(`--client-ca ${path} ${problem}: pass the issuer's ca.crt`);
 }
 
-export function warnAboutAuth(
-  { name, auth }: KeyspaceStatus,
-  { etcdAuth, clientCa }: AuthOptions,
-  terminal: Terminal,
-): void {
+export function noteClientCa({ clientCa }: AuthOptions, terminal: Terminal): void {
   if (typeof clientCa === 'string')
     terminal.note('A client authority applies on all nodes that run with --auth, and on no others');
-  const isChanged = (etcdAuth ?? clientCa) !== undefined;
-  if (isChanged && auth?.enabled === false && auth.clientAuthorities.length > 0)
-    terminal.note(
-      `Warning: every certificate of a client authority may do everything in keyspace ${name}, until \`mkv keyspace set ${name} --etcd-auth on\``,
-    );
 }
 
 export function describeAuth({ auth }: KeyspaceStatus): string {

@@ -20,7 +20,7 @@ import {
   addAuthOptions,
   authSettingsOf,
   describeAuth,
-  warnAboutAuth,
+  noteClientCa,
 } from './auth-options.ts';
 import { addCopyCommand } from './copy-command.ts';
 import { connectionAdvice, etcdctlCommand } from './etcdctl-command.ts';
@@ -117,7 +117,7 @@ async function runCreate(
       throw new CliError(kind, `${state} (${message}): use \`mkv keyspace set\``, code);
     });
   warnIfFull(status, terminal);
-  warnAboutAuth(status, options, terminal);
+  noteClientCa(options, terminal);
   if (options.output === 'json')
     return printJson(terminal, { ...status, etcdctl: etcdctlCommand(status, target) });
   terminal.out(`OK, created keyspace ${name} with ${describeSettings(status)}\n`);
@@ -236,7 +236,7 @@ async function runSet(name: string, options: SetOptions, context: CommandContext
   const { service, limit } = await keyspacesOf(options, context);
   const status = await service.configure({ name, ...settings }, limit());
   warnAboutLimits(status, context.terminal);
-  warnAboutAuth(status, options, context.terminal);
+  noteClientCa(options, context.terminal);
   if (options.output === 'json') return printJson(context.terminal, status);
   const access = status.readOnly === true ? 'read-only' : 'writable';
   const mode = status.readOnly === true || readOnly === false ? `is ${access}, and ` : '';

@@ -101,11 +101,13 @@ test('a client authority is read as people save it, and removed', async (context
   const file = join(directory, 'saved.pem');
   await writeFile(file, text, 'utf16le');
   assert.deepEqual(await authSettingsOf({ clientCa: file }), {
+    authEnabled: true,
     clientAuthorities: await read('ca.crt'),
   });
   await fails(`keyspace create c --client-ca ${directory}/ca.key`, 2, /no PEM certificate/);
-  await fails(`keyspace create c --client-ca ${file}`, 0, /with --auth.*may do everything/s);
-  assert.equal((await json('keyspace set c --etcd-auth on')).auth.clientAuthorities.length, 1);
+  await fails(`keyspace create c --client-ca ${file} --etcd-auth off`, 2, /omit --etcd-auth off/);
+  await fails(`keyspace create c --client-ca ${file}`, 0, /with --auth/);
+  assert.equal((await json('keyspace show c')).auth.clientAuthorities.length, 1);
   assert.match(await ok('keyspace list'), /^c .* on$/m);
   assert.match(await ok('keyspace set c --no-client-ca'), /on, with .* 0 client CAs/);
 });

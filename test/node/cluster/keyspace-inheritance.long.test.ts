@@ -48,6 +48,25 @@ test('a keyspace and a cluster are restored with their client authorities', asyn
   assert.deepEqual([(await target.status()).auth, await target.authorities()], [auth, pem]);
 });
 
+test('a client authority enables authentication, also in a restore', async () => {
+  const world = await start();
+  await world.create('k');
+  const trust = { clientAuthorities: AUTHORITY.cert };
+  const contradiction = world.configure({ ...trust, authEnabled: false });
+  await assert.rejects(contradiction, { code: 'INVALID_ARGUMENT' });
+  assert.equal((await world.configure(trust)).auth?.enabled, true);
+  await world.configure({ authEnabled: false });
+  await world.backUpOnly(['k']);
+  await world.remove('k');
+  await world.restoreOne();
+  assert.equal((await world.status()).auth?.enabled, true);
+
+  const load = { name: 'userless', source: 's', revision: 1 };
+  await world.create(load.name, { from: load, ...trust });
+  await world.admin((keyspaces, limit) => keyspaces.open(load, limit));
+  await assert.rejects(world.pairs({ keyspace: load.name }), { failure: 'userEmpty' });
+});
+
 test('neither a replacement nor a copy revives a client authority', async () => {
   const world = await start();
   await world.create('k');

@@ -323,7 +323,7 @@ async function addTenant(name: string) {
     assert.equal((await https(`/v1/keyspaces/${name}/configure`, { body })).status, 200);
   };
   await https('/v1/keyspaces', { body: JSON.stringify({ name }) });
-  await configure({ authEnabled: true, clientAuthorities: own.cert });
+  await configure({ clientAuthorities: own.cert });
   const issue = async (commonName: string, changes = {}) => ({
     ...(await own.issue('', { commonName, uris: [], hosts: [], ...changes })),
     ca: authority.cert,
@@ -375,6 +375,18 @@ test("a keyspace's own authority names its users, until it is removed", async ()
   }
   await configure({ clientAuthorities: '' });
   assert.deepEqual(await one.begin(range, { key: utf8('/one/key') }).ended, BAD_TOKEN);
+});
+
+test('a certificate has only the permissions of its user, also after AuthDisable', async () => {
+  const { issue } = await addTenant('off');
+  const [root, other] = [dial({ files: await issue('root') }), dial({ files: await issue('x') })];
+  for (const step of [Auth.methods.authStatus, Auth.methods.authDisable] as Rpc<object, object>[]) {
+    await root.call(step, {});
+    await root.call(put, pair('key', 'value'));
+    assert.deepEqual(await other.begin(range, { key: utf8('key') }).ended, DENIED);
+    assert.deepEqual(await other.begin(put, pair('key', 'forged')).ended, DENIED);
+    assert.notEqual((await other.begin(Auth.methods.roleAdd, { name: 'x' }).ended).code, status.OK);
+  }
 });
 
 test("a keyspace's root has no rights on anything else", async () => {

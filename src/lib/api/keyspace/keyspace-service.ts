@@ -20,8 +20,8 @@ export interface KeyspaceChanges extends Partial<KeyspaceSettings> {
   /** Like etcd's `AuthEnable` and `AuthDisable`. Enabling adds a missing, passwordless `root`. */
   readonly authEnabled?: boolean;
   /**
-   * The authorities, in PEM, whose client certificates this keyspace accepts with `--auth`. Empty
-   * removes them. Copies omit them.
+   * The authorities, in PEM, whose client certificates this keyspace accepts with `--auth`. They
+   * imply `authEnabled`. Empty removes them. Copies omit them.
    */
   readonly clientAuthorities?: string;
 }

@@ -54,8 +54,9 @@ export function certificateIdentity(certificate: Certificate): Provable {
   return { permitIn, validityIn };
 }
 
+/** Unlike in etcd, disabling authentication gives a certificate no more than its user has. */
 function permitOf(user: string, auth: AuthState): Permit | Denial {
-  if (!auth.isEnabled || auth.hasRole(user, ROOT)) return { authTag: auth.tag, user: '' };
+  if (auth.hasRole(user, ROOT)) return { authTag: auth.tag, user: '' };
   return user === '' ? 'userEmpty' : { authTag: auth.tag, user };
 }
 

@@ -74,7 +74,9 @@ function checkLimits(limits: Partial<RequestLimits>): void {
 export function authSettingsOf(changes: KeyspaceChanges): KeyspaceAuthSettings | undefined {
   const { authEnabled: enabled, clientAuthorities: pem } = changes;
   if (enabled === undefined && pem === undefined) return undefined;
-  return { enabled, clientAuthorities: pem && checkAuthorities(pem) };
+  if (!pem) return { enabled, clientAuthorities: pem };
+  if (enabled === false) throw invalid("A client authority needs the keyspace's authentication");
+  return { enabled: true, clientAuthorities: checkAuthorities(pem) };
 }
 
 export function inheritanceOf(request: KeyspaceCreation): Required<KeyspaceInheritance> {

@@ -34,6 +34,7 @@ import { VersionGate, type VersionGateOptions } from '../../../core/routing/vers
 import { EtcdError, etcdError, type Failure, failureOf, ignoreNotFound } from '../etcd-error.ts';
 import { START_MAX } from '../etcd-limits.ts';
 import type { AuthState } from '../state/auth/auth-state.ts';
+import { enabledAuth } from '../state/auth/change-auth.ts';
 import type { Action } from '../state/commands.ts';
 import { after } from '../state/positions.ts';
 import {
@@ -252,8 +253,15 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   async open({ name, source, users = EMPTY }: RequestOf<'open'>, limit: WaitLimit): Promise<void> {
     checkSource(source);
-    if (users.length === 0) await this.#command(name, { case: 'open', value: source }, limit);
-    else await this.#run(name, limit, (one) => this.#auth.open(source, decodeUsers(users), one));
+    const given = decodeUsers(users);
+    await this.#run(name, limit, async (context) => {
+      const { phase, auth } = (await this.#find(context)) ?? {};
+      const hasAuthorities = auth !== undefined && auth.clientAuthorities.length > 0;
+      if (phase === 'loading' && hasAuthorities)
+        await this.#auth.open(source, enabledAuth(given), context);
+      else if (users.length > 0) await this.#auth.open(source, given, context);
+      else await this.#options.router.command({ case: 'open', value: source }, context);
+    });
   }
 
   async discard({ name, source }: RequestOf<'discard'>, limit: WaitLimit): Promise<void> {

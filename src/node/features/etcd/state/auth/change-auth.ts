@@ -50,6 +50,12 @@ export function importAuth(auth: AuthState, imported: KeyspaceAuth): AuthState {
   return new AuthState(KeyspaceAuth.encode({ ...imported, clientAuthorities }));
 }
 
+/** The same users and roles, with authentication enabled. */
+export function enabledAuth(record: KeyspaceAuth): KeyspaceAuth {
+  const auth = new AuthState(KeyspaceAuth.encode(record));
+  return { ...record, ...configure(auth, { enabled: true, clientAuthorities: undefined }) };
+}
+
 export function withAuthorities(auth: AuthState, clientAuthorities: string): AuthState {
   return new AuthState(KeyspaceAuth.encode({ ...auth.record, clientAuthorities }));
 }
