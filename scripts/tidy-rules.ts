@@ -54,7 +54,14 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   'lib/tls': ['lib/kernel'],
   'lib/auth': ['lib/kernel', 'lib/api', 'lib/collections'],
   'lib/backup/api': ['lib/kernel', 'lib/api', 'lib/auth/policy.ts'],
-  'lib/backup': ['lib/kernel', 'lib/api', 'lib/auth', 'lib/backup/api', 'lib/retry'],
+  'lib/backup': [
+    'lib/kernel',
+    'lib/api',
+    'lib/auth',
+    'lib/backup/api',
+    'lib/retry',
+    'lib/wire/gen/matrixkv/v1/keyspace_pb.ts',
+  ],
   'lib/etcd-snapshot': ['lib/kernel', 'lib/api', 'lib/wire'],
   'lib/telemetry': ['lib/kernel'],
   'node/core/transport': [

@@ -54,6 +54,8 @@ spec:
               x-kubernetes-validations:
                 - rule: has(self.keyspace) || !(has(self.__as__) || has(self.replace) || (has(self.at) && self.at != 'latest') || has(self.atRevision))
                   message: 'must have keyspace to use as, replace, atRevision, or at with a time'
+                - rule: '!has(self.withUsers) || has(self.__as__)'
+                  message: 'must have as to use withUsers'
                 - rule: '!has(self.at) || !has(self.atRevision)'
                   message: 'must not have both at and atRevision'
                 - rule: '!has(self.keyspace) || !(has(self.versionsAbove) || self.skipUsers)'
@@ -185,6 +187,7 @@ spec:
                     - rule: self.matches('^([a-z0-9][-a-z0-9]*/)?[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
                       message: 'must be the name of a keyspace, or NAMESPACE/NAME of a MatrixKVKeyspace'
                 # No default, because that would change the spec of existing resources, and replace their Jobs.
+                withUsers: {type: boolean, description: 'Gives the copy of as the etcd users and passwords of the backup, including those that were deleted since.'}
                 replace: {type: boolean, description: 'Replaces the content of the keyspace if it exists. Its settings, Service and certificates stay. Such a restore fails if no pod runs for 30 minutes.'}
                 at:
                   type: string

@@ -39,6 +39,7 @@ export function addRestoreCommand(program: Command, context: CommandContext): vo
       ]),
     )
     .option('--as <name>', 'with --keyspace, give it another name')
+    .option('--with-users', "with --as, give the copy the backup's etcd users and their passwords")
     .option('--replace', 'with --keyspace, replace the content of the keyspace if it exists')
     .addOption(
       new Option(

@@ -21,6 +21,7 @@ import { backupToJson, describeKeyspace } from './summaries.ts';
 interface KeyspaceOptions extends StorageOptions {
   readonly keyspace: string;
   readonly as?: string;
+  readonly withUsers?: boolean;
   readonly backup?: string;
   readonly at?: number | 'latest';
   readonly atRevision?: number;
@@ -65,6 +66,7 @@ async function restore(options: KeyspaceOptions, context: CommandContext): Promi
       changes: httpChangeService(target, session.clock),
       keyspace,
       as,
+      withUsers: options.withUsers === true,
       name: options.backup,
       moment: momentOf(options),
       replace: options.replace === true,

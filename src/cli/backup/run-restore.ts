@@ -38,6 +38,7 @@ const KEYSPACE_FLAGS = {
   atRevision: '--at-revision',
   replace: '--replace',
   restoreId: '--restore-id',
+  withUsers: '--with-users',
 };
 
 export async function runRestore(options: RestoreOptions, context: CommandContext): Promise<void> {

@@ -75,6 +75,7 @@ export interface RestoreSpec extends CommonSpec {
 export interface KeyspaceChoice {
   readonly name: string;
   readonly as: string | undefined;
+  readonly withUsers: boolean;
   readonly replaces: boolean;
   readonly atRevision: number | undefined;
 }
@@ -232,6 +233,7 @@ function readKeyspaceChoice(restore: MatrixKVRestore): KeyspaceChoice | undefine
   return {
     name,
     as: storedNameAt(restore, 'as'),
+    withUsers: spec['withUsers'] === true,
     replaces: spec['replace'] === true,
     atRevision: count(spec, 'atRevision'),
   };

@@ -155,6 +155,7 @@ function keyspaceOptions(resource: Resource, { keyspace }: RestoreSpec): readonl
     `--keyspace=${keyspace.name}`,
     `--restore-id=${restoreIdOf(resource)}`,
     ...option('as', keyspace.as),
+    ...(keyspace.withUsers ? ['--with-users'] : []),
     ...(keyspace.replaces ? ['--replace'] : []),
     ...option('at-revision', keyspace.atRevision),
   ];

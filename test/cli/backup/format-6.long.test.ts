@@ -17,7 +17,8 @@ test('the stored backup of format 6 restores its users, and so does one of the c
   await node.ok(['restore', directory, '--keyspace=users']);
   await assertProtected(node.url);
   await node.ok(['backup', 'create', join(directory, 'new')]);
-  await node.ok(['restore', join(directory, 'new'), '--keyspace=users', '--as=again']);
+  const restore = ['restore', join(directory, 'new'), '--keyspace=users'];
+  await node.ok([...restore, '--as=again', '--with-users']);
   await assertProtected(node.url, 'again');
 });
 
@@ -31,6 +32,6 @@ test('a follower saves users that have changed since the last backup', async (t)
   await untilOutput(follower, /Created backup/);
   follower.signal('SIGTERM');
   await follower.ended;
-  await node.ok(['restore', ...location, '--as=latest']);
+  await node.ok(['restore', ...location, '--as=latest', '--with-users']);
   await etcdOf(node.url, 'latest')('auth/role/get', { role: 'added' });
 });

@@ -64,6 +64,7 @@ export const REJECTED: readonly (readonly [change: JsonObject, message: RegExp])
 
 export const REJECTED_RESTORES: typeof REJECTED = [
   [{ as: 'copy' }, /must have keyspace/],
+  [{ keyspace: 'a', withUsers: true }, /must have as/],
   [{ replace: true }, /must have keyspace/],
   [{ at: '2027-01-03T12:30:00Z' }, /must have keyspace/],
   [{ atRevision: 7 }, /must have keyspace/],

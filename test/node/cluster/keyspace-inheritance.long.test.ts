@@ -5,6 +5,7 @@ import { RESTORES_MAX } from '../../../src/lib/api/keyspace/restore-ids.ts';
 import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
 import { INHERITANCE_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { TestAuthority } from '../../../src/lib/tls/testing/test-authority.ts';
+import { Auth } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { failing, startBackups } from './keyspace-backup-cluster.ts';
 
 const [AUTHORITY, OTHER_AUTHORITY] = [await TestAuthority.create(), await TestAuthority.create()];
@@ -81,6 +82,32 @@ test('neither a replacement nor a copy revives a client authority', async () => 
   await world.restoreOne({ as: 'copy' });
   assert.equal(await world.authorities('copy'), '');
   assert.match(world.notices.join('\n'), /copy does not get the backup's client authorities/);
+});
+
+test('a copy gets the users only on request, and stays protected without them', async () => {
+  const world = await start();
+  const { userAdd, userList } = Auth.methods;
+  const usersOf = async (keyspace: string) =>
+    (await world.call(userList, {}, { keyspace, identity: undefined })).users;
+  await world.create('k');
+  await world.call(userAdd, { name: 'fired', options: { noPassword: true } });
+  await world.backUpOnly(['k']);
+  await world.restoreOne({ as: 'open' });
+  assert.deepEqual([await usersOf('open'), await world.pairs({ keyspace: 'open' })], [[], []]);
+
+  await world.configure({ authEnabled: true });
+  await world.backUpOnly(['k']);
+  await world.restoreOne({ as: 'copy' });
+  await world.restoreOne({ as: 'open', replace: true });
+  for (const keyspace of ['copy', 'open']) {
+    assert.deepEqual(await usersOf(keyspace), ['root']);
+    await assert.rejects(world.pairs({ keyspace }), { failure: 'userEmpty' });
+    const login = world.call(Auth.methods.authenticate, { name: 'root' }, { keyspace });
+    await assert.rejects(login, { failure: 'authFailed' });
+  }
+  assert.match(world.notices.join(), /--with-users/);
+  await world.restoreOne({ as: 'twin', withUsers: true });
+  assert.deepEqual(await usersOf('twin'), ['fired', 'root']);
 });
 
 test('a read-only keyspace is restored read-only, except as a copy or in place', async () => {

@@ -18,6 +18,7 @@ import { type Found, findLatest } from '../timeline/find-latest.ts';
 import { findMoment, type WantedMoment } from '../timeline/find-moment.ts';
 import type { Moment } from '../timeline/moment.ts';
 import type { ReplayOptions } from '../timeline/replay.ts';
+import { withoutUsers } from './copied-users.ts';
 import { noteKeptConfig } from './kept-config.ts';
 import {
   conflictOf,
@@ -45,6 +46,8 @@ export interface KeyspaceRestoreOptions
   readonly keyspace: string;
   /** The keyspace's name in the cluster. Defaults to `keyspace`. */
   readonly as?: string | undefined;
+  /** A copy under another name gets the backup's users and roles, with their passwords. */
+  readonly withUsers?: boolean;
   /** The time or revision to restore. Defaults to that of a named backup, or else the latest. */
   readonly moment?: WantedMoment | undefined;
   /** An open keyspace of that name serves its old content until the restore is complete. */
@@ -99,11 +102,16 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
         keyspace: options.keyspace,
       });
       const isReplacement = options.replace === true && existing?.phase === 'open';
-      const job = { ...content, name, restoreId, isReplacement };
+      const dropsUsers = name !== options.keyspace && options.withUsers !== true;
+      const imported = dropsUsers ? withoutUsers(content.keyspace) : content.keyspace;
+      const job = { ...content, keyspace: imported, name, restoreId, isReplacement };
       const plan = { job, moment, existing };
       const outcome = await check(options, plan);
       if (isReplacement && outcome !== 'already-restored') {
         await noteKeptConfig(options, { live: existing, saved: job.keyspace.config });
+      }
+      if (dropsUsers && content.keyspace.config.users && outcome !== 'already-restored') {
+        notify(options, `Keyspace ${name} does not get the backup's etcd users: see --with-users`);
       }
       const isWriting = options.dryRun !== true && outcome !== 'already-restored';
       hasBegun = isWriting;

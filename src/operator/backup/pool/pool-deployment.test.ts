@@ -76,9 +76,10 @@ test('a schedule and a restore name a keyspace of another namespace', () => {
   const resource = backupOf('nightly', { keyspace: 'team-a/app' });
   const { write } = planBackup(backupWorld(resource, 0, { cluster: CLUSTER }));
   assert.match(JSON.stringify(write), /"--keyspace=6ns-team-a-app".*"demo-operator"/);
-  const spec = { source: { s3: S3 }, keyspace: 'team-a/app', as: 'kv/copy' };
+  const spec = { source: { s3: S3 }, keyspace: 'team-a/app', as: 'kv/copy', withUsers: true };
   assert.partialDeepStrictEqual(readRestoreSpec({ ...resource, spec }).keyspace, {
     name: '6ns-team-a-app',
     as: 'copy',
+    withUsers: true,
   });
 });
