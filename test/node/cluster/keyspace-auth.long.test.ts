@@ -23,21 +23,10 @@ const NODES = ['n1', 'n2', 'n3', 'n4'];
 const DENIED = { failure: 'permissionDenied' };
 const { range, put, deleteRange, txn, compact } = KV.methods;
 const auth = Auth.methods;
-const { cluster, admin, begin, call, stream, watch } = await startKeyspaces();
+const { cluster, admin, begin, call, withHash, stream, watch } = await startKeyspaces();
 
 const key = (name: string) => ({ key: utf8(name) });
 const prefix = (name: string) => ({ key: utf8(name), rangeEnd: prefixEnd(utf8(name)) });
-
-/** bcrypt runs on real threads, so the simulated time must wait for it. */
-const withHash: typeof begin = async (rpc, init, target) => {
-  let isDone = false;
-  const result = begin(rpc, init, { ...target, timeoutMs: 3_600_000 }).finally(() => {
-    isDone = true;
-  });
-  result.catch(() => {});
-  while (!isDone) await Promise.all([cluster.run(5), new Promise((done) => setTimeout(done, 5))]);
-  return result;
-};
 
 let keyspaces = 0;
 /** Alice may read and write `a/`, read `r/`, and write `w/`. */
@@ -204,8 +193,15 @@ test('an anonymous client cannot compact, use a lease, or open a stream', async 
 test('a token is worth nothing if it is altered, or for a new user of the same name', async () => {
   const { keyspace, owner, alice, logIn } = await startTenant();
   const invalid = { failure: 'invalidToken' };
-  const [kind, name, user, signature] = (alice.token ?? '').split('.');
-  for (const rest of [`${btoa('root').replaceAll('=', '')}.${signature}`, `${user}.`, '.', '']) {
+  const [kind, name, user, time, signature] = (alice.token ?? '').split('.');
+  for (const rest of [
+    `${btoa('root').replaceAll('=', '')}.${time}.${signature}`,
+    `${user}.${Number(time) + 1}.${signature}`,
+    `${user}.${signature}`,
+    `${user}.`,
+    '.',
+    '',
+  ]) {
     const token = `${kind}.${name}.${rest}`;
     await assert.rejects(call(range, key('a/1'), { keyspace, token }), invalid);
   }

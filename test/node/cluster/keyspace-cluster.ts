@@ -7,7 +7,10 @@ import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import type { KeyValue } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
-import { optionalIdentity } from '../../../src/node/features/etcd/auth/identities.ts';
+import {
+  optionalIdentity,
+  tokenIdentity,
+} from '../../../src/node/features/etcd/auth/identities.ts';
 import type { EtcdCall } from '../../../src/node/features/etcd/etcd-call.ts';
 import { receive, receiveLarge } from '../../harness/large-responses.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
@@ -53,6 +56,9 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
     const method = node.etcd.methods.find((one) => one.method === rpc);
     assert.ok(method);
     const abort = new AbortController();
+    const { logins } = node.etcd.auth;
+    const token =
+      target.token === undefined ? undefined : tokenIdentity(target.token, keyspace, logins);
     const call: EtcdCall = {
       keyspace,
       origin: target.origin ?? 'http://node',
@@ -60,7 +66,7 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
       signal: target.signal ?? abort.signal,
       requiresLeader,
       authorize: target.authorize ?? (() => {}),
-      identity: 'identity' in target ? target.identity : optionalIdentity(target.token, keyspace),
+      identity: 'identity' in target ? target.identity : optionalIdentity(token),
       checkToken: undefined,
     };
     return {
@@ -87,6 +93,17 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
     return result;
   };
   const call: typeof begin = (rpc, init, target) => cluster.settle(begin(rpc, init, target));
+
+  /** bcrypt runs on real threads, so the simulated time must wait for it. */
+  const withHash: typeof begin = async (rpc, init, target) => {
+    let isDone = false;
+    const result = begin(rpc, init, { ...target, timeoutMs: 3_600_000 }).finally(() => {
+      isDone = true;
+    });
+    result.catch(() => {});
+    while (!isDone) await Promise.all([cluster.run(5), new Promise((done) => setTimeout(done, 5))]);
+    return result;
+  };
 
   const stream = <Init, Response>(rpc: Rpc<Init, Response>, target: Target = {}) => {
     const { method, call: context, abort, clock } = open(rpc, target);
@@ -153,5 +170,18 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
   const create = (name: string, settings = {}) =>
     admin((keyspaces, limit) => keyspaces.create({ name, ...settings }, limit));
   const status = (name = 'k') => admin((keyspaces, limit) => keyspaces.status(name, limit));
-  return { cluster, native, admin, create, status, begin, call, stream, watch, put, pairs };
+  return {
+    cluster,
+    native,
+    admin,
+    create,
+    status,
+    begin,
+    call,
+    withHash,
+    stream,
+    watch,
+    put,
+    pairs,
+  };
 }

@@ -203,7 +203,7 @@ function callNode<Result>(
 }
 
 function callOf({ keyspace }: EtcdClient, signal: AbortSignal): EtcdCall {
-  const identity = optionalIdentity(undefined, keyspace);
+  const identity = optionalIdentity();
   const access = { authorize: () => {}, checkToken: undefined, identity };
   return { ...access, keyspace, signal, origin: 'http://node', requiresLeader: false };
 }

@@ -79,6 +79,9 @@ export const INHERITANCE_VERSION = 18;
 /** A delete retires the keyspace's shard without a purge, and waits until Prophet drops it. */
 export const PROMPT_DROP_VERSION = 18;
 
+/** The token of a keyspace's user has the time of its login. */
+export const LOGIN_EXPIRY_VERSION = 18;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 18;
 

@@ -16,6 +16,7 @@ import type { Store } from '../../core/store/store.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { etcdMethods } from './api/methods.ts';
 import { requiringLeader } from './api/require-leader.ts';
+import { extendingLogin } from './auth/extend-login.ts';
 import { CatalogLink } from './catalog/catalog-link.ts';
 import { VacantShards } from './catalog/vacant-shards.ts';
 import type { AuthCopies } from './client/auth-copies.ts';
@@ -120,7 +121,9 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const parts = { clock, keyspaces, leaders };
   const methods = options.createsDefault ? creatingDefault(plain, parts) : plain;
   return {
-    methods: requiringLeader(methods, parts).map((one) => countRequests(one, usage)),
+    methods: requiringLeader(methods, parts).map((one) =>
+      countRequests(extendingLogin(one, clock), usage),
+    ),
     keyspaces,
     changes: new KeyspaceChanges(router, options),
     leaders,

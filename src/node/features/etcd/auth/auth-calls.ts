@@ -130,7 +130,8 @@ export class AuthCalls {
     if (user === undefined || !(await this.#passwords.matches(password, user.password, call)))
       throw etcdError('authFailed');
     // If the password has changed meanwhile, the token is not valid.
-    return { header: {}, token: issueToken(call.keyspace, user, auth) };
+    const { issuedAt } = this.#router.auth.logins;
+    return { header: {}, token: issueToken({ keyspace: call.keyspace, issuedAt }, user, auth) };
   }
 
   /** Checks for the role `root` first, so that other users cannot cause expensive hashing. */

@@ -7,8 +7,9 @@ import {
   validityUnder,
 } from '../../../../lib/tls/client-authority.ts';
 import type { Denial, Identity, Permit } from '../client/auth-copies.ts';
+import type { Login, Logins } from '../client/logins.ts';
 import { AuthState, ROOT } from '../state/auth/auth-state.ts';
-import { userOfToken } from './tokens.ts';
+import { loginOfToken } from './tokens.ts';
 
 /** A token or certificate that the keyspace can verify, also with authentication disabled. */
 export interface Provable extends Identity {
@@ -20,24 +21,30 @@ const ALWAYS: Validity = { notBefore: 0, notAfter: Number.POSITIVE_INFINITY };
 const WITHOUT_USERS: Permit = { authTag: AuthState.NONE.tag, user: '' };
 
 /** A caller's identity without `--auth`. As in etcd, tokens count only while auth is enabled. */
-export function optionalIdentity(token: string | undefined, keyspace: string): Identity {
-  const given = token === undefined ? undefined : tokenIdentity(token, keyspace);
+export function optionalIdentity(token?: Identity): Identity {
   return {
+    extend: token?.extend,
     permitIn: (auth) => {
-      if (auth.isEnabled) return given?.permitIn(auth) ?? 'userEmpty';
+      if (auth.isEnabled) return token?.permitIn(auth) ?? 'userEmpty';
       return auth.tag === 0 ? WITHOUT_USERS : { authTag: auth.tag, user: '' };
     },
   };
 }
 
-export function tokenIdentity(token: string, keyspace: string): Provable {
-  const permitIn = cachedBy<Permit | Denial>(tagOf, (auth) => {
-    const user = userOfToken(token, keyspace, auth);
-    return user === undefined ? 'invalidToken' : permitOf(user, auth);
+export function tokenIdentity(token: string, keyspace: string, logins: Logins): Provable {
+  let login: Login | undefined;
+  const verify = cachedBy<Permit | Denial>(tagOf, (auth) => {
+    login = loginOfToken(token, keyspace, auth);
+    return login === undefined ? 'invalidToken' : permitOf(login.user, auth);
   });
+  const extend = (): boolean => login !== undefined && logins.use(login);
+  const permitIn = (auth: AuthState): Permit | Denial => {
+    const permit = verify(auth);
+    return extend() ? permit : 'invalidToken';
+  };
   const validityIn = (auth: AuthState): Validity | undefined =>
     typeof permitIn(auth) === 'string' ? undefined : ALWAYS;
-  return { permitIn, validityIn };
+  return { permitIn, validityIn, extend };
 }
 
 /** The user is the certificate's common name. The caller must check the validity period. */

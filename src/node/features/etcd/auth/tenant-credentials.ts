@@ -50,12 +50,14 @@ export class TenantCredentials {
   }
 
   of(presented: Presented, keyspace: string): Credential {
-    const { clock, client } = this.#options;
+    const { clock, client, auth } = this.#options;
     const isToken = typeof presented === 'string';
     const key = isToken ? `${keyspace} ${presented}` : keyspace;
     const known = this.#known.get(key);
     if (known !== undefined && this.#isUsable(known, isToken)) return known.credential;
-    const identity = isToken ? tokenIdentity(presented, keyspace) : certificateIdentity(presented);
+    const identity = isToken
+      ? tokenIdentity(presented, keyspace, auth.logins)
+      : certificateIdentity(presented);
     const method = isToken ? 'token' : 'certificate';
     const credential = client.delegate(method, this.#verify(identity, keyspace, method));
     identities.set(credential, identity);

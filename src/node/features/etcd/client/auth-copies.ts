@@ -7,6 +7,7 @@ import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { etcdError, type Failure, failureOf } from '../etcd-error.ts';
 import { AuthState } from '../state/auth/auth-state.ts';
 import { rangeOf } from '../state/positions.ts';
+import { Logins } from './logins.ts';
 
 /** The user whose permissions apply to a call, and the tag of the `AuthState` that was used. */
 export interface Permit {
@@ -20,6 +21,8 @@ export type Denial = Extract<Failure, 'userEmpty' | 'invalidToken' | 'permission
 /** What a client has presented to one keyspace: a token, a certificate or nothing. */
 export interface Identity {
   permitIn(auth: AuthState): Permit | Denial;
+  /** Keeps a login from expiring, as `permitIn` does too. Only a token has it. */
+  readonly extend?: (() => void) | undefined;
 }
 
 export interface AuthCopiesOptions {
@@ -47,6 +50,7 @@ const COPY_OVERHEAD_BYTES = 4096;
 const FETCHES_MAX = 128;
 
 export class AuthCopies {
+  readonly logins: Logins;
   readonly #options: AuthCopiesOptions;
   /** In insertion order, so that the oldest copy is evicted first. */
   readonly #copies = new Map<string, AuthState>();
@@ -55,6 +59,7 @@ export class AuthCopies {
 
   constructor(options: AuthCopiesOptions) {
     this.#options = options;
+    this.logins = new Logins(options);
   }
 
   /** The cached copy. Undefined if it was never fetched, was evicted, or would be empty. */

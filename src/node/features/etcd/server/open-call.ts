@@ -18,7 +18,7 @@ import {
   presentedCertificate,
 } from '../../../../lib/tls/presented-chain.ts';
 import { type Headers, headerOf } from '../../../server/routes/route.ts';
-import { optionalIdentity } from '../auth/identities.ts';
+import { optionalIdentity, tokenIdentity } from '../auth/identities.ts';
 import { identityOf, TenantCredentials } from '../auth/tenant-credentials.ts';
 import { keyspaceOfToken } from '../auth/tokens.ts';
 import type { AuthCopies } from '../client/auth-copies.ts';
@@ -161,6 +161,9 @@ export class CallOpener {
     const keyspace = this.keyspaceOf(socket, headers);
     const header = headerOf(headers, KEYSPACE_HEADER);
     const token = tokenIn(authorizationOf(headers));
+    const { logins } = this.#options.auth;
+    const ofToken =
+      tenants || token === undefined ? undefined : tokenIdentity(token, keyspace, logins);
     const hasLeader = headers['hasleader'] ?? headers['grpc-metadata-hasleader'];
     return {
       keyspace,
@@ -170,7 +173,7 @@ export class CallOpener {
       isBound: bound !== undefined,
       requiresLeader: hasLeader === 'true',
       authorize: () => authorizeKeyspace(credential, keyspace),
-      identity: tenants === undefined ? optionalIdentity(token, keyspace) : identityOf(credential),
+      identity: tenants === undefined ? optionalIdentity(ofToken) : identityOf(credential),
       checkToken,
       rejectExposed,
     };
