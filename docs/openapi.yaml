@@ -1608,7 +1608,7 @@ paths:
       tags: [keyspaces]
       operationId: deleteKeyspace
       x-permission: admin
-      summary: Deletes a keyspace with all its keys
+      summary: Deletes a keyspace with all its keys, and every permission for it
       description: Not idempotent. The name is free afterwards, or before cluster version 18 once the keyspace is no longer listed.
       responses:
         '204': { description: The keyspace is closed. The deletion of its data may continue. }

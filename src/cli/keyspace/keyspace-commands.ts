@@ -82,7 +82,7 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .action((name: string, options: SetOptions) => runSet(name, options, context));
   keyspace
     .command('delete')
-    .description('delete a keyspace with all its keys')
+    .description('delete a keyspace with all its keys, and every permission for it')
     .argument('<name>', 'the keyspace')
     .option('--yes', 'skip the confirmation prompt')
     .action(deletion('delete', context));
@@ -94,7 +94,7 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .action(deletion('giveUp', context));
   keyspace
     .command('discard')
-    .description('delete the unfinished replacement of a keyspace, and keep its current keys')
+    .description('delete what an unfinished copy or restore has loaded, and keep everything else')
     .argument('<name>', 'the keyspace')
     .action((name: string, options: GlobalOptions) => runDiscard(name, options, context));
   addCopyCommand(keyspace, context);
@@ -267,15 +267,16 @@ async function runDiscard(
 ): Promise<void> {
   const { terminal } = context;
   const { service, limit } = await keyspacesOf(options, context);
-  const { replacement } = await service.status(name, limit());
-  if (replacement !== undefined)
-    await service.discard({ name, source: replacement.source }, limit());
+  const status = await service.status(name, limit());
+  const isLoading = status.phase === 'loading';
+  const source = isLoading ? status.source : status.replacement?.source;
+  if (source !== undefined) await service.discard({ name, source }, limit());
   if (options.output === 'json')
-    return printJson(terminal, { name, discarded: replacement !== undefined });
+    return printJson(terminal, { name, discarded: source !== undefined });
   terminal.out(
-    replacement === undefined
+    source === undefined
       ? `OK, keyspace ${name} has no unfinished replacement\n`
-      : `OK, discarded the replacement of keyspace ${name}\n`,
+      : `OK, discarded the ${isLoading ? 'unfinished' : 'replacement of'} keyspace ${name}\n`,
   );
 }
 

@@ -98,6 +98,11 @@ export class Credential {
     return this.#caller?.user;
   }
 
+  /** Whether it is an admin or node certificate, valid or not. */
+  get isSuperuser(): boolean {
+    return this.#claim.type === 'proof' && this.#claim.builtIn === 'superuser';
+  }
+
   /** Whether the caller has any permission, and so may use shared memory. No side effects. */
   get hasPermissions(): boolean {
     if (this.#claim.type === 'unchecked') return true;

@@ -374,7 +374,8 @@ export class Prophet {
     deadline: number,
   ): Promise<protocol.LastRevisionResponse> {
     await this.#catalog(deadline);
-    return { revision: this.#options.machine.state.catalog.lastRevisionOf(name) ?? 0 };
+    const { catalog, policy } = this.#options.machine.state;
+    return { revision: catalog.lastRevisionOf(name) ?? 0, policyRevision: policy.revision };
   }
 
   async giveUpKeyspace(

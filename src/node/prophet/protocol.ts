@@ -347,6 +347,8 @@ export interface LastRevisionRequest {
 export interface LastRevisionResponse {
   /** An upper bound on the revisions of this name's dropped shards, or 0 if there were none. */
   readonly revision: number;
+  /** The current revision of the access policy. */
+  readonly policyRevision: number;
 }
 
 export interface GiveUpKeyspaceRequest extends CatalogEntry {

@@ -106,6 +106,8 @@ export class Node extends CoreNode {
       store,
       router,
       kind: kinds.keyspace,
+      policyAdmin,
+      policyCache: cache,
       clusterVersion,
       committedVersion,
       ownPorts: (config.etcdListen ?? []).map((one) => ({ keyspace: '', ...one })),

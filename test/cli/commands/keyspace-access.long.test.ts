@@ -92,6 +92,19 @@ test('a watch lists, follows, and continues after its token until that is compac
   await fails('watch a1 --token 1 --keyspace v', 9, /compacted/);
 });
 
+test('a delete removes the permissions, and the discard of a failed copy does not', async () => {
+  const from = { source: 's', revision: 1 };
+  const headers = { 'content-type': 'application/json' };
+  const body = JSON.stringify({ name: 'app', from });
+  await ok('role grant team --keyspace app');
+  await fetch(`${node.url}/v1/keyspaces`, { method: 'POST', headers, body });
+  assert.match(await ok('keyspace discard app'), /discarded the unfinished keyspace/);
+  await ok('keyspace create app');
+  assert.match(await ok('role list'), /app/);
+  await ok('keyspace delete app --yes');
+  assert.doesNotMatch(await ok('role list'), /app/);
+});
+
 test('a client authority is read as people save it, and removed', async (context) => {
   const directory = await makeDirectory();
   context.after(() => removeDirectory(directory));

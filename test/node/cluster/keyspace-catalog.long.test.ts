@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GIVE_UP_AFTER_MS } from '../../../src/lib/api/keyspace/give-up.ts';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
+import { EMPTY_POLICY } from '../../../src/lib/auth/policy.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { isNarrow, isReserved } from '../../../src/lib/kernel/native-range.ts';
 import { KV, Maintenance } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
@@ -211,16 +212,43 @@ for (const how of ['deleted', 'discarded'] as const)
     for (const node of nodes) assert.deepEqual(await pairs({ node }), ['a=new']);
   });
 
-test('a delete is not acknowledged before Prophet has recorded it', async () => {
+test('a delete is not acknowledged before Prophet has recorded it', async (context) => {
   const { cluster, create, put, kill, remove, survey } = await start();
   await create('k');
   await cluster.run(5000);
   await put('a', '1');
-  const restart = kill(PROPHETS);
+  let restart = kill(PROPHETS);
+  await assert.rejects(remove('k'), { outcome: 'not-applied' });
+  await restart();
+  await put('a', '2');
+
+  const { policyAdmin } = cluster.member('n4').node;
+  const readThenKill = async () => {
+    restart = kill(PROPHETS);
+    return EMPTY_POLICY;
+  };
+  context.mock.method(policyAdmin, 'read', readThenKill, { times: 1 });
   await assert.rejects(remove('k'), { code: 'OUTCOME_UNKNOWN' });
   await restart();
   await assert.rejects(remove('k'), { code: 'NOT_FOUND' });
   assert.deepEqual(await survey(), [[], []]);
+});
+
+test('a lost keyspace keeps its permissions, until it is given up and then deleted', async () => {
+  const { cluster, native, create, nodesOf, kill, giveUp, remove } = await start();
+  const { policyAdmin } = cluster.member('n4').node;
+  const roles = async () => (await native.call((_, limit) => policyAdmin.read(limit))).roles;
+  const role = { name: 'app', permissions: [{ type: 'keyspace', name: 'k' }] } as const;
+  await create('k');
+  await native.call((_, limit) => policyAdmin.change({ type: 'grant-permissions', role }, limit));
+  await cluster.run(5000);
+  kill((await nodesOf('k')).slice(1));
+  await assert.rejects(remove('k'), { outcome: 'not-applied' });
+  await giveUp('k');
+  assert.deepEqual(await roles(), [role]);
+  await remove('k');
+  assert.deepEqual(await roles(), [{ ...role, permissions: [] }]);
+  await assert.rejects(remove('k'), { code: 'NOT_FOUND' });
 });
 
 test('a write whose response is lost does not reach the next keyspace of its name', async () => {

@@ -188,7 +188,7 @@ export function checkQuota(
 }
 
 function sourceChanged({ name, etcd }: Copy, revision: number): MatrixError {
-  const text = `${etcd.description} has changed since revision ${revision}, so keyspace ${name} stays closed: stop the writers, run \`mkv keyspace delete ${name}\`, and copy again. With --follow, the writers can continue`;
+  const text = `${etcd.description} has changed since revision ${revision}, so keyspace ${name} stays closed: stop the writers, run \`mkv keyspace discard ${name}\`, and copy again. With --follow, the writers can continue`;
   return new MatrixError('PRECONDITION_FAILED', text);
 }
 

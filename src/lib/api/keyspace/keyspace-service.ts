@@ -48,8 +48,11 @@ export interface KeyspaceSurvey {
 }
 
 export interface ReadLimit extends WaitLimit {
-  /** The caller is a user of the keyspace, and must not fill the queue of administrators. */
-  readonly isTenant?: boolean;
+  /**
+   * Set for a caller with only the keyspace's permission, and tells whether it still has that. Such
+   * a caller must not fill the queue of administrators.
+   */
+  readonly isTenantAllowed?: () => boolean;
 }
 
 export interface KeyspaceImport {
@@ -155,7 +158,10 @@ export interface KeyspaceService {
     request: KeyspaceChanges & { readonly name: string },
     limit: WaitLimit,
   ): Promise<KeyspaceStatus>;
-  /** From cluster version 18 on, the name is free when it returns, even if nodes fail then. */
+  /**
+   * Also removes every permission for the name, and succeeds if only those were left. From cluster
+   * version 18 on, the name is free when it returns, even if nodes fail then.
+   */
   delete(name: string, limit: WaitLimit): Promise<void>;
   /**
    * Deletes a keyspace that has lost its quorum. Fails with PRECONDITION_FAILED until it has had no

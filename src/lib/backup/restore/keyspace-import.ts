@@ -87,7 +87,7 @@ export function conflictOf(job: Import, existing: KeyspaceStatus): string | unde
   const replace =
     phase === 'open' ? `, replace it with --keyspace ${job.keyspace.name} --replace` : '';
   const remedy = `Restore beside it with --keyspace ${job.keyspace.name} --as NEW${replace}`;
-  return `The cluster already has a keyspace ${name}${origin}. ${remedy}, or delete it with \`mkv keyspace delete ${name}\``;
+  return `The cluster already has a keyspace ${name}${origin}. ${remedy}, or delete it with \`mkv keyspace ${phase === 'open' ? 'delete' : 'discard'} ${name}\``;
 }
 
 /** No client sees the content until `openKeyspace`. A replacement keeps the live settings. */
@@ -175,7 +175,7 @@ export async function checkCounts(
   if (isOpen || (keys === expected.keys && leases === expected.leases)) return;
   const state = job.isReplacement
     ? 'It still serves its old content'
-    : `It stays closed to clients: delete it with \`mkv keyspace delete ${job.name}\``;
+    : `It stays closed to clients: delete it with \`mkv keyspace discard ${job.name}\``;
   const text = `Keyspace ${job.name} has loaded ${keys} keys and ${leases} leases, but the backup has ${expected.keys} and ${expected.leases}. ${state}`;
   throw new MatrixError('INTERNAL', text);
 }

@@ -23,6 +23,7 @@ import { checkKeyspaces, createKeyspaces, loadKeyspaces, openKeyspaces } from '.
 import { chooseKeyspaces } from './choose-keyspaces.ts';
 import type { ImportAt } from './load-changes.ts';
 import { compareCounts, type Load, type LoadCounts, loadChunks } from './load-chunks.ts';
+import { restoredPolicy } from './restored-policy.ts';
 import { chooseVersionFloor } from './version-floor.ts';
 
 /** `begin`, `split` and `finish` take a Raft round for each shard. */
@@ -191,8 +192,9 @@ async function fill(
   let loadedChunks = await loadChunks(job, { ...attempt, advance }).catch(withAdvice(resumeAdvice));
   await compareCounts(job);
   loadedChunks += await loadKeyspaces(job, advance).catch(withAdvice(resumeAdvice));
-  const { policy } = manifest;
-  if (job.skipUsers !== true && policy.roles.length + policy.users.length > 0) {
+  const { roles, users } = manifest.policy;
+  if (job.skipUsers !== true && roles.length + users.length > 0) {
+    const policy = await restoredPolicy(job);
     await callWithRetries(job, {
       action: 'restore the users and roles',
       call: (call) => restore.loadPolicy(backupId, policy, call),

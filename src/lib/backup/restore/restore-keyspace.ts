@@ -213,7 +213,7 @@ async function fill(options: KeyspaceRestoreOptions, plan: Plan): Promise<Keyspa
   const { job, moment, existing } = plan;
   const advice = job.isReplacement
     ? `Keyspace ${job.name} still serves its old content. Replace the object with an intact copy and run the restore again, or restore another backup`
-    : `Keyspace ${job.name} stays closed to clients. Replace the object with an intact copy and run the restore again, or delete the keyspace and restore another backup`;
+    : `Keyspace ${job.name} stays closed to clients. Replace the object with an intact copy and run the restore again, or run \`mkv keyspace discard ${job.name}\` and restore another backup`;
   const other = existing?.replacement?.source;
   if (other !== undefined && other !== sourceOf(job)) {
     notify(options, `Discarding the unfinished replacement from ${other}`);

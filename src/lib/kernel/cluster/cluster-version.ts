@@ -82,6 +82,9 @@ export const PROMPT_DROP_VERSION = 18;
 /** The token of a keyspace's user has the time of its login. */
 export const LOGIN_EXPIRY_VERSION = 18;
 
+/** A keyspace with a reused name records the revision of the policy at its creation. */
+export const POLICY_FENCE_VERSION = 18;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 18;
 

@@ -23,7 +23,7 @@ export interface EtcdCall {
   readonly requiresLeader: boolean;
   /** Throws a MatrixError unless the caller may use the keyspace now. Streams call it often. */
   authorize(): void;
-  /** The caller whose permissions the keyspace checks. Undefined for a user of the cluster. */
+  /** The caller whose permissions the keyspace checks. Undefined for an admin certificate. */
   readonly identity: Identity | undefined;
   /** Rejects with a MatrixError unless the token is valid. Undefined without `--auth`. */
   readonly checkToken: ((token: string) => Promise<void>) | undefined;

@@ -4,6 +4,7 @@
 import type { ChangeService } from '../../../lib/api/keyspace/change-service.ts';
 import { DEFAULT_KEYSPACE } from '../../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
+import type { PolicyService } from '../../../lib/auth/policy-service.ts';
 import type { WaitLimit } from '../../../lib/kernel/budget.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { hasCode } from '../../../lib/kernel/errors.ts';
@@ -19,7 +20,7 @@ import { requiringLeader } from './api/require-leader.ts';
 import { extendingLogin } from './auth/extend-login.ts';
 import { CatalogLink } from './catalog/catalog-link.ts';
 import { VacantShards } from './catalog/vacant-shards.ts';
-import type { AuthCopies } from './client/auth-copies.ts';
+import type { AuthCopies, AuthCopiesOptions } from './client/auth-copies.ts';
 import { EtcdPorts, type EtcdPortsOptions } from './client/etcd-ports.ts';
 import { KeyReads } from './client/key-reads.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
@@ -49,6 +50,8 @@ export interface EtcdOptions
   /** Real randomness, for ids. */
   readonly random: Random;
   readonly prophet: ProphetService;
+  readonly policyAdmin: PolicyService;
+  readonly policyCache: AuthCopiesOptions['policyCache'];
   readonly store: Store;
   readonly router: Router;
   readonly kind: ShardKind<KeyspaceMachine>;

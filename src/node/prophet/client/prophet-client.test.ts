@@ -211,7 +211,7 @@ class Member implements ProphetService {
 
   listKeyspaces = () => this.#answer('listKeyspaces', { keyspaces: [] });
   placeKeyspace = (request: unknown) => this.#answer(request, { shard: SHARD });
-  lastRevision = (request: unknown) => this.#answer(request, { revision: 5 });
+  lastRevision = (request: unknown) => this.#answer(request, { revision: 5, policyRevision: 3 });
   giveUpKeyspace = (request: unknown) => this.#answer(request, {});
   reportKeyspaces = (request: unknown) =>
     this.#answer(request, { droppedIds: [], narrowingIds: [] });

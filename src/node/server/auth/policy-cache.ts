@@ -82,6 +82,13 @@ export class PolicyCache implements PolicySource {
     }
   }
 
+  /** Reads the policy now. Returns whether the copy includes every change before this call. */
+  async confirm(): Promise<boolean> {
+    const askedAt = this.#options.clock.now();
+    await this.#refresh();
+    return this.#confirmedAt >= askedAt;
+  }
+
   publishGauges(): void {
     if (this.#policy === undefined) return;
     const { metrics } = this.#options.observer;

@@ -140,7 +140,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       ...DELETE,
       path: '/v1/keyspaces/{name}',
       permission: 'admin',
-      summary: 'Deletes a keyspace with all its keys',
+      summary: 'Deletes a keyspace with all its keys, and every permission for it',
       handle: noContent((request) => keyspaces.delete(nameOf(request), request.context)),
     },
     {
@@ -282,8 +282,9 @@ export function authorizeRead(request: RouteRequest, permission: 'monitor' | 'ad
   const { context } = request;
   const credential = must(context.credential, 'A request over HTTP must have a credential');
   if (credential.allows(permission)) return context;
-  authorizeKeyspace(credential, checkKeyspaceName(nameOf(request)));
-  return { ...context, isTenant: true };
+  const name = checkKeyspaceName(nameOf(request));
+  authorizeKeyspace(credential, name);
+  return { ...context, isTenantAllowed: () => credential.mayUseKeyspace(name) };
 }
 
 /** Calls `read` again once there is memory for a body that did not fit (ADR 0037). */

@@ -8,7 +8,7 @@ import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Certificate } from '../../../../lib/tls/client-authority.ts';
-import type { AuthCopies, Identity } from '../client/auth-copies.ts';
+import { type AuthCopies, clusterIdentity, type Identity } from '../client/auth-copies.ts';
 import { EtcdError } from '../etcd-error.ts';
 import type { AuthState } from '../state/auth/auth-state.ts';
 import { certificateIdentity, type Provable, tokenIdentity } from './identities.ts';
@@ -35,9 +35,10 @@ const INVALID_TOKEN = denial('invalid', 'The keyspace rejects the token: authent
 
 const identities = new WeakMap<Credential, Identity>();
 
-/** Undefined for a credential of the cluster. */
-export function identityOf(credential: Credential): Identity | undefined {
-  return identities.get(credential);
+/** Undefined for a certificate that the policy cannot restrict. */
+export function identityOf(credential: Credential, keyspace: string): Identity | undefined {
+  if (credential.isSuperuser) return undefined;
+  return identities.get(credential) ?? clusterIdentity(() => credential.mayUseKeyspace(keyspace));
 }
 
 /** Verifies and caches the keyspace credentials that one connection presents. */

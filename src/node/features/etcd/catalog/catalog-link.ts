@@ -16,7 +16,7 @@ import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { Store } from '../../../core/store/store.ts';
 import type { PeerAccess } from '../../../prophet/client/address-book.ts';
 import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
-import type { KeyspaceReplica } from '../../../prophet/protocol.ts';
+import type { KeyspaceReplica, LastRevisionResponse } from '../../../prophet/protocol.ts';
 import { encodeSplit } from '../../machine/split-command.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { ServingLeases } from './serving-leases.ts';
@@ -85,9 +85,9 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
   async lastRevisionOf(
     replica: Replica,
     { name, deadline }: { readonly name: string; readonly deadline: number },
-  ): Promise<number> {
-    if (!this.#usesCatalog(replica)) return 0;
-    return (await this.#options.prophet.lastRevision({ name }, deadline)).revision;
+  ): Promise<LastRevisionResponse> {
+    if (!this.#usesCatalog(replica)) return { revision: 0, policyRevision: 0 };
+    return await this.#options.prophet.lastRevision({ name }, deadline);
   }
 
   /** Creates the local replica of a shard that Prophet has placed. */

@@ -1,6 +1,9 @@
 // A node's copies of the users and roles of keyspaces (ADR 0076). A copy may be outdated, so the
 // node only guesses who a caller is. The replica that executes the call confirms the copy's tag.
+//
+// Invariant: the node has a copy only if its access policy is as new as the keyspace (ADR 0045).
 
+import type { PolicySource } from '../../../../lib/auth/policy-source.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { KEYSPACE_AUTH_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -28,6 +31,8 @@ export interface Identity {
 export interface AuthCopiesOptions {
   readonly clock: Clock;
   clusterVersion(): number;
+  /** Undefined without `--auth`. `confirm` returns whether it could bring the policy up to date. */
+  readonly policyCache?: (PolicySource & { confirm(): Promise<boolean> }) | undefined;
   /** The users and roles that the node's own replica has applied, if there is a replica. */
   local(keyspace: string): AuthState | undefined;
   /** Reads the users and roles linearizably. The value is empty if their tag is `knownTag`. */
@@ -67,6 +72,15 @@ export class AuthCopies {
     return this.#copies.get(keyspace);
   }
 
+  /** Whether the node's policy may still have the permissions for an earlier keyspace. */
+  isAheadOfPolicy(keyspace: string, auth: AuthState): boolean {
+    const { policyCache } = this.#options;
+    if (policyCache === undefined || auth.tag === 0) return false;
+    const isAhead = auth.record.policyRevision > (policyCache.policy?.revision ?? 0);
+    // A recovery of Prophet can lower the revision, so a confirmed policy counts too.
+    return isAhead && this.known(keyspace)?.tag !== auth.tag;
+  }
+
   /** The permit according to the copy. Undefined for a denial, which `confirm` must check. */
   guess(keyspace: string, identity: Identity): Permit | undefined {
     const permit = identity.permitIn(this.known(keyspace) ?? AuthState.NONE);
@@ -88,7 +102,8 @@ export class AuthCopies {
     const local = this.#options.local(keyspace);
     // A replica that lags must not bring back an older copy, which would reject new tokens.
     const isNewer = local?.tag === tag && local.record.revision >= known.record.revision;
-    return isNewer ? this.#keep(keyspace, local) : await this.current(keyspace);
+    const isUsable = isNewer && !this.isAheadOfPolicy(keyspace, local);
+    return isUsable ? this.#keep(keyspace, local) : await this.current(keyspace);
   }
 
   /** Fetches a state that includes every change that was acknowledged before this call. */
@@ -117,14 +132,19 @@ export class AuthCopies {
   }
 
   async #fetch(keyspace: string): Promise<AuthState> {
-    const { clock, fetch, clusterVersion } = this.#options;
+    const { clock, fetch, clusterVersion, policyCache } = this.#options;
     const held = this.#held(keyspace) ?? AuthState.NONE;
     try {
       const { authTag, value } = await fetch(
         { keyspace, deadline: clock.now() + FETCH_MS },
         held.tag,
       );
-      return this.#keep(keyspace, authTag === held.tag ? held : new AuthState(value));
+      const auth = authTag === held.tag ? held : new AuthState(value);
+      if (this.isAheadOfPolicy(keyspace, auth) && (await policyCache?.confirm()) !== true) {
+        const text = `This node's access policy is older than keyspace ${keyspace}, and Prophet does not respond`;
+        throw new MatrixError('UNAVAILABLE', text);
+      }
+      return this.#keep(keyspace, auth);
     } catch (error) {
       if (failureOf(error) === 'keyspaceNotFound') this.#forget(keyspace);
       // During an upgrade, the leader may not know the call. No keyspace has users before it ends.
@@ -151,6 +171,22 @@ export class AuthCopies {
     if (auth !== undefined) this.#bytes -= sizeOf(auth);
     this.#copies.delete(keyspace);
   }
+}
+
+/**
+ * A user of the cluster may do everything. Its permission is checked again under each new tag,
+ * because the keyspace may be another one than when its call was admitted.
+ */
+export function clusterIdentity(isAllowed: () => boolean): Identity {
+  let permit: Permit | undefined;
+  return {
+    permitIn: ({ tag }) => {
+      if (permit?.authTag === tag) return permit;
+      if (!isAllowed()) return 'permissionDenied';
+      permit = { authTag: tag, user: '' };
+      return permit;
+    },
+  };
 }
 
 export function requirePermit(identity: Identity, auth: AuthState): Permit {

@@ -13,6 +13,7 @@ import {
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { hasRaisedLimits, raisedLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
 import { joinRestores } from '../../../../lib/api/keyspace/restore-ids.ts';
+import type { PolicyService } from '../../../../lib/auth/policy-service.ts';
 import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
@@ -48,11 +49,13 @@ import {
   storedSettingsOf,
 } from './admin-checks.ts';
 import { AuthChanges } from './auth-changes.ts';
+import { clusterIdentity } from './auth-copies.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import type { KeyspaceShards } from './keyspace-shards.ts';
 import { statusOf } from './keyspace-status.ts';
 import { EVERY_KEY, rangeRequest } from './ranges.ts';
 import { type RevisionFloorOptions, revisionFloor } from './revision-floor.ts';
+import { revokePermissions } from './revoke-permissions.ts';
 import { surveyKeyspaces } from './survey.ts';
 
 export interface KeyspaceAdminOptions extends VersionGateOptions, RevisionFloorOptions {
@@ -60,6 +63,7 @@ export interface KeyspaceAdminOptions extends VersionGateOptions, RevisionFloorO
   readonly random: Random;
   readonly router: KeyspaceRouter;
   readonly shards: KeyspaceShards;
+  readonly policyAdmin: PolicyService;
 }
 
 type RequestOf<Method extends keyof KeyspaceService> = Parameters<KeyspaceService[Method]>[0];
@@ -114,8 +118,12 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   status(name: string, limit: ReadLimit): Promise<KeyspaceStatus> {
     return this.#run(name, limit, async (context) => {
-      const status = await this.#find(context);
+      const { identity } = context;
+      // Only an open keyspace can confirm an identity.
+      const status = await this.#find({ ...context, identity: undefined });
       if (status === undefined) throw etcdError('keyspaceNotFound', name);
+      if (identity && status.phase === 'open')
+        await this.#options.router.auth.confirm(name, identity);
       return status;
     });
   }
@@ -168,15 +176,23 @@ export class KeyspaceAdmin implements KeyspaceService {
     return await this.#statusAfter('changed', request.name, limit);
   }
 
+  /** Revokes first, so that an interruption leaves no permission without its keyspace. */
   async delete(name: string, limit: WaitLimit): Promise<void> {
+    // A keyspace without a quorum must keep its permissions, because a restore may follow.
+    await this.#run(name, limit, (context) => this.#find(context));
+    const hadPermissions = await revokePermissions(
+      this.#options.policyAdmin,
+      contextOf(name, limit),
+    );
     try {
-      await this.#command(name, { case: 'delete', value: true }, limit);
+      await this.#delete(name, limit);
     } catch (error) {
-      // An earlier delete may have been interrupted before the drop.
-      if (hasCode(error, 'NOT_FOUND') && error.outcome !== 'unknown') await this.#drop(name, limit);
-      throw error;
+      if (!hadPermissions || !(error instanceof MatrixError)) throw error;
+      // Only its permissions are left of a keyspace that was given up.
+      if (error.code === 'NOT_FOUND') return;
+      const text = `The permissions for keyspace ${name} are removed, but its deletion is not confirmed, so try again: ${error.text}`;
+      throw new MatrixError('OUTCOME_UNKNOWN', text, { cause: error });
     }
-    await (this.#gate.has('drop') ? this.#drop(name, limit) : this.#awaitPurge(name, limit));
   }
 
   giveUp(name: string, limit: WaitLimit): Promise<void> {
@@ -197,7 +213,10 @@ export class KeyspaceAdmin implements KeyspaceService {
         neededRevision: 0,
       };
       const call = { case: 'range', value: query } as const;
-      const { header, value } = await this.#options.router.read(call, 'range', context);
+      const { router } = this.#options;
+      const { header, value, authTag } = await router.read(call, 'range', context);
+      // The router takes a read with a position for a part of one that it has checked.
+      if (context.identity) await router.auth.confirm(name, context.identity, authTag);
       const { kvs: keys, isLast } = value;
       return { revision: cursor?.revision ?? header.revision, keys, isLast };
     });
@@ -282,6 +301,17 @@ export class KeyspaceAdmin implements KeyspaceService {
       if (value === 0) return;
       await this.#command(name, { case: 'skipTo', value }, limit);
     }
+  }
+
+  async #delete(name: string, limit: WaitLimit): Promise<void> {
+    try {
+      await this.#command(name, { case: 'delete', value: true }, limit);
+    } catch (error) {
+      // An earlier delete may have been interrupted before the drop.
+      if (hasCode(error, 'NOT_FOUND') && error.outcome !== 'unknown') await this.#drop(name, limit);
+      throw error;
+    }
+    await (this.#gate.has('drop') ? this.#drop(name, limit) : this.#awaitPurge(name, limit));
   }
 
   async #drop(name: string, limit: WaitLimit): Promise<void> {
@@ -446,9 +476,16 @@ function timedOut(name: string, error: MatrixError): MatrixError {
 
 export function contextOf(
   keyspace: string,
-  { deadline, signal, isTenant }: ReadLimit,
+  { deadline, signal, isTenantAllowed }: ReadLimit,
 ): KeyspaceContext {
-  return { keyspace, deadline, isPrivileged: isTenant !== true, ...(signal && { signal }) };
+  const identity = isTenantAllowed && clusterIdentity(isTenantAllowed);
+  return {
+    keyspace,
+    deadline,
+    identity,
+    isPrivileged: identity === undefined,
+    ...(signal && { signal }),
+  };
 }
 
 /** Whether the import must fail if the cluster cannot store its inheritance yet. */

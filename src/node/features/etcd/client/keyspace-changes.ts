@@ -83,10 +83,15 @@ export class KeyspaceChanges implements ChangeService {
     const { name, from, lastRevision, epoch } = query;
     const router = this.#router;
     const value = { from, lastRevision, watch: EVERY_CHANGE, reader: 0 };
-    // The router does not queue reads of the history.
-    const { header, value: page } = await router.enqueue(context, () =>
+    // The router neither queues nor authorizes reads of the history.
+    const {
+      header,
+      value: page,
+      authTag,
+    } = await router.enqueue(context, () =>
       router.read({ case: 'history', value }, 'history', context),
     );
+    if (context.identity) await router.auth.confirm(name, context.identity, authTag);
     if (page.compacted > 0) throw etcdError('compacted');
     const isFuture = header.revision < lastRevision;
     if (epoch !== undefined && (isFuture || epoch !== (page.epoch || ZERO_EPOCH.id))) {

@@ -3,6 +3,7 @@
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
+import { POLICY_FENCE_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { isNarrow } from '../../../../lib/kernel/native-range.ts';
@@ -178,8 +179,13 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     state: KeyspaceState,
     call: Call,
   ): Promise<KeyspaceResponse> {
-    const last = await this.#options.catalog.lastRevisionOf(this.#shards.leaderAt(call), call);
-    const value = { ...state, revision: Math.max(state.revision, last) };
+    const { catalog, clusterVersion } = this.#options;
+    const leader = this.#shards.leaderAt(call);
+    const last = await catalog.lastRevisionOf(leader, call);
+    const isReused = last.revision > 0 || leader.machine.state.revision > 0;
+    const isFenced = isReused && clusterVersion() >= POLICY_FENCE_VERSION;
+    const policyRevision = isFenced ? last.policyRevision : 0;
+    const value = { ...state, revision: Math.max(state.revision, last.revision), policyRevision };
     return await this.#writes.run({ ...command, action: { case: 'create', value } }, call);
   }
 
@@ -274,7 +280,8 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
 }
 
 function summaryOf(auth: AuthState): KeyspaceAuthSummary | undefined {
-  if (auth.tag === 0) return undefined;
+  const { revision, clientAuthorities: pem } = auth.record;
+  if (revision === 0 && pem === '' && !auth.hasUsersOrRoles) return undefined;
   const { isEnabled: enabled, users, roles, fingerprints: clientAuthorities } = auth;
   return { enabled, users: users.size, roles: roles.size, clientAuthorities };
 }

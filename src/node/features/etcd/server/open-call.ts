@@ -173,7 +173,8 @@ export class CallOpener {
       isBound: bound !== undefined,
       requiresLeader: hasLeader === 'true',
       authorize: () => authorizeKeyspace(credential, keyspace),
-      identity: tenants === undefined ? optionalIdentity(ofToken) : identityOf(credential),
+      identity:
+        tenants === undefined ? optionalIdentity(ofToken) : identityOf(credential, keyspace),
       checkToken,
       rejectExposed,
     };

@@ -14,7 +14,6 @@ import {
   rawResponse,
 } from '../../../server/routes/route.ts';
 import { ETCD_VERSION } from '../api/cluster-calls.ts';
-import { identityOf } from '../auth/tenant-credentials.ts';
 import type { AuthCopies } from '../client/auth-copies.ts';
 import type { KeyspaceView, LeaderMonitor } from '../client/leader-monitor.ts';
 import { EtcdError } from '../etcd-error.ts';
@@ -105,10 +104,10 @@ async function metrics(
   if (keyspace === undefined || !credential.mayUseKeyspace(keyspace))
     credential.authorize('monitor', 'GET /metrics');
   const view = keyspace === undefined ? undefined : await viewOf(keyspace, leaders);
-  if (keyspace !== undefined && view !== undefined && identityOf(credential) !== undefined) {
-    // A newer copy of the keyspace's users may no longer admit its own user.
+  if (keyspace !== undefined && view !== undefined && !credential.allows('monitor')) {
+    // A newer copy of the keyspace's users, or of the policy, may no longer admit the caller.
     await auth.at(keyspace, view.authTag);
-    credential.authorize('authenticated', 'GET /metrics');
+    if (!credential.mayUseKeyspace(keyspace)) credential.authorize('monitor', 'GET /metrics');
   }
   const node = credential.allows('monitor') ? await metricsText() : undefined;
   const body = (view === undefined ? '' : etcdMetricsOf(view)) + (node?.body ?? '');

@@ -15,6 +15,7 @@ import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { Steps } from '../../../../lib/kernel/steps.ts';
 import {
   type KeyspaceAmendment,
+  KeyspaceAuth,
   KeyspaceEpochs,
   type KeyspaceInheritance,
   type KeyspaceLease,
@@ -121,6 +122,7 @@ export class Lifecycle {
     if (old.revision === 0 && revision === 0 && source === '') this.state.revision = 1;
     else this.restartAbove({ revision, id });
     this.state.trimmed = this.state.compacted;
+    this.setAuth(new AuthState(KeyspaceAuth.encode({ policyRevision: wanted.policyRevision })));
   }
 
   /** `now` is the time on the shard's clock, as in `open`. */

@@ -22,7 +22,7 @@ export class AuthState {
   /** An encoded `KeyspaceAuth`. */
   readonly bytes: Uint8Array;
   readonly record: Readonly<KeyspaceAuth>;
-  /** A hash of `bytes`. It is 0 for a keyspace that never had users, roles or authorities. */
+  /** A hash of `bytes`. It is 0 if they are empty. */
   readonly tag: number;
   readonly users: ReadonlyMap<string, User>;
   readonly roles: ReadonlyMap<string, Role>;

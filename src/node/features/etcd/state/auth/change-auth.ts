@@ -46,8 +46,8 @@ export function changeAuth(auth: AuthState, command: KeyspaceAuthChange): AuthSt
 /** A keyspace keeps its own users and roles, so that a restore revives no revoked access. */
 export function importAuth(auth: AuthState, imported: KeyspaceAuth): AuthState {
   if (auth.hasUsersOrRoles) return auth;
-  const { clientAuthorities } = auth.record;
-  return new AuthState(KeyspaceAuth.encode({ ...imported, clientAuthorities }));
+  const { clientAuthorities, policyRevision } = auth.record;
+  return new AuthState(KeyspaceAuth.encode({ ...imported, clientAuthorities, policyRevision }));
 }
 
 /** The same users and roles, with authentication enabled. */
