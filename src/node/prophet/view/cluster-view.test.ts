@@ -169,3 +169,22 @@ test('an unreachable store is not the leader of any shard', () => {
   heartbeats.noteStore(1, 10_000);
   assert.equal(view.at(10_000).shards.get(1)?.leader?.storeId, 1);
 });
+
+test('stores at one address share a host, unless a label says otherwise', () => {
+  const { state, view } = settingOf(1);
+  const changes = [
+    { address: '10.0.0.1:9080' },
+    { address: '10.0.0.1:9081' },
+    { address: '[fd00::1]:9080' },
+    { address: '10.0.0.1:9082', labels: { host: 'other' } },
+  ];
+  changes.forEach((change, at) => {
+    state.stores.set(at + 1, { ...storeOf(at + 1), ...change });
+  });
+  const { stores, shards } = view.at(0);
+  assert.deepEqual(
+    [1, 2, 3, 4].map((id) => stores.get(id)?.host),
+    ['10.0.0.1', '10.0.0.1', 'fd00::1', 'other'],
+  );
+  assert.deepEqual(shards.inCondition('colocated').window({ round: 0, size: 9 }), [1]);
+});

@@ -2,6 +2,7 @@
 // the shards that have changed, and those of a store whose state has changed.
 
 import type { ShardId, StoreId } from '../../../lib/kernel/ids.ts';
+import { parseHostPort } from '../../../lib/kernel/quantity.ts';
 import type { ProphetState } from '../state/command-checks.ts';
 import type { StoreRecord } from '../state/records.ts';
 import { successorOf } from '../state/succession.ts';
@@ -67,7 +68,7 @@ export class ClusterView {
       isReachable: this.#heartbeats.hasContact(store.id) && store.address !== '',
       isReplaced: store.address === '',
       zone: store.labels[ZONE_LABEL] ?? '',
-      host: store.labels[HOST_LABEL] ?? '',
+      host: store.labels[HOST_LABEL] ?? parseHostPort(store.address)?.host ?? '',
       ...this.#heartbeats.stats(store.id),
     };
   }
