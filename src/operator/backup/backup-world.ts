@@ -81,7 +81,7 @@ export interface BackupPlan<R extends Resource = Resource> {
 
 export interface ObjectPatch {
   readonly object: KubeObject;
-  readonly metadata?: Pick<ObjectMeta, 'annotations' | 'ownerReferences'>;
+  readonly metadata?: Pick<ObjectMeta, 'annotations' | 'labels' | 'ownerReferences'>;
   readonly spec?: JsonObject;
 }
 

@@ -35,7 +35,7 @@ import {
   recordFutureMoment,
 } from './restore-mistakes.ts';
 import { receiptOf } from './restore-receipt.ts';
-import { recordedResultOf, recordResult, successIn } from './restore-record.ts';
+import { recordExclusion, recordedResultOf, recordResult, successIn } from './restore-record.ts';
 import { failedLeftoversOf, isKeptAlive, leftoversOf } from './sidecars.ts';
 import { isForSpecOf, restoreJob } from './workloads.ts';
 
@@ -52,7 +52,11 @@ export function planRestore(world: World): Plan {
   const current = isKept ? world : { ...world, resource: { ...resource, status: {} } };
   const plan = planCurrent(current);
   const expiry = isFinal(plan.status) ? undefined : describeExpiry(current);
-  if (expiry === undefined) return plan;
+  if (expiry === undefined) {
+    // Two writes of the resource would conflict, so the label follows the first status.
+    const isQuiet = isKept && !plan.patches?.length;
+    return isQuiet ? { ...plan, patches: recordExclusion(resource) } : plan;
+  }
   const job = ownWorkloadOf(world);
   return {
     ...planWith(current, { phase: 'Failed', complete: expiry }),

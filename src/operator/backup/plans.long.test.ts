@@ -685,6 +685,20 @@ test('a rejected time never runs, even without the status or after another chang
   assert.equal(planRestore({ ...world, resource: corrected }).write?.kind, 'Job');
 });
 
+test('Velero brings back no restore that would replace a keyspace, nor its Job or pod', () => {
+  const excluded = (resource: MatrixKVRestore): readonly unknown[] => {
+    const { write, status } = planRestore({ ...tenantWorld({}), resource });
+    const { patches } = planRestore({ ...tenantWorld({}), resource: { ...resource, status } });
+    const objects = [patches?.[0], write, Object(write).spec.template];
+    return objects.map((one) => one?.metadata.labels?.['velero.io/exclude-from-backup']);
+  };
+  assert.deepEqual(excluded(ROLLBACK), ['true', 'true', 'true']);
+  const labelled = changed(ROLLBACK, { labels: { 'velero.io/exclude-from-backup': 'true' } });
+  assert.deepEqual(excluded(labelled), [undefined, 'true', 'true']);
+  const creating = { ...RESTORE, spec: { ...SPEC, keyspace: 'a' } };
+  assert.deepEqual(excluded(creating), [undefined, undefined, undefined]);
+});
+
 test('the restore of a keyspace starts while another one has no quorum', () => {
   const status = { ...unavailable('ShardQuorumLost').cluster?.status, clusterVersion: 16 };
   const world = { ...tenantWorld({}, { cluster: clusterOf({}, status) }), resource: ROLLBACK };

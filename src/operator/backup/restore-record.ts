@@ -1,7 +1,9 @@
 // Keeps the result of a completed restore in an annotation as well, because tools such as Velero
-// restore a resource without its status and without its completed Job.
+// restore a resource without its status and without its completed Job. An unfinished restore would
+// run again then, so one that replaces a keyspace stays out of Velero's backups.
 
 import { parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
+import { hasLabels } from '../cluster/ownership.ts';
 import { text } from '../cluster/spec-fields.ts';
 import { hashOf } from '../objects/hash.ts';
 import type { ObjectPatch } from './backup-world.ts';
@@ -9,6 +11,18 @@ import { backupIn } from './job-outcome.ts';
 import type { MatrixKVRestore, Success } from './resources.ts';
 
 const ANNOTATION = 'matrixkv.io/restored';
+
+const EXCLUSION_LABEL = 'velero.io/exclude-from-backup';
+
+/** The labels for the resource, its Job and its pods. */
+export function exclusionOf({ spec }: MatrixKVRestore): Readonly<Record<string, string>> {
+  return spec?.['replace'] === true ? { [EXCLUSION_LABEL]: 'true' } : {};
+}
+
+export function recordExclusion(resource: MatrixKVRestore): readonly ObjectPatch[] {
+  const labels = exclusionOf(resource);
+  return hasLabels(resource, labels) ? [] : [{ object: resource, metadata: { labels } }];
+}
 
 export function recordResult(resource: MatrixKVRestore): readonly ObjectPatch[] {
   const { restored } = resource.status ?? {};

@@ -20,6 +20,7 @@ import type {
 } from './resources.ts';
 import { locationOf } from './resources.ts';
 import { restoreIdOf } from './restore-receipt.ts';
+import { exclusionOf } from './restore-record.ts';
 
 export interface WorkloadInput
   extends Pick<
@@ -139,11 +140,12 @@ export function restoreJob(input: WorkloadInput, spec: RestoreSpec): KubeObject 
     ...keyspaceOptions(input.resource, spec),
     ...option('at', spec.at),
   ];
-  const labels = labelsOf(input.resource);
+  const labels = { ...labelsOf(input.resource), ...exclusionOf(input.resource) };
   const command = ['restore'];
   const template = mkvPod({ ...input, spec, command, options, labels, isReadOnly: true });
   return workload(input.resource, {
     kind: KINDS.job,
+    labels,
     spec: { backoffLimit: RESTORE_RETRIES, template },
     annotations: { [REQUEST_ANNOTATION]: hashOf(input.resource.spec) },
   });
