@@ -9,6 +9,7 @@ import {
   CATALOG_VERSION,
   SUPPORTED_CLUSTER_VERSION,
 } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
 import { isReserved } from '../../../src/lib/kernel/native-range.ts';
 import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
@@ -20,6 +21,7 @@ import {
   MemoryEngine,
   type MemoryState,
 } from '../../../src/node/core/storage/testing/memory-engine.ts';
+import { KeyspaceShards } from '../../../src/node/features/etcd/client/keyspace-shards.ts';
 import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
 import { engineReader } from '../../../src/node/features/kv/testing/machine-harness.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
@@ -256,7 +258,7 @@ test('a recovery keeps a finished replacement, and discards an unfinished one', 
   assert.deepEqual(await pairs({ keyspace: 'm', node: 'n2' }), ['name=m']);
 });
 
-test('a recovery opens no keyspace that was closed, and skips revisions above the clock', async () => {
+test('a recovery opens no keyspace that was closed, and skips revisions above the clock', async (t) => {
   const { admin, create, list, restart, cluster } = await start();
   const [source, revision] = ['copy', 2 * FLOOR];
   await create('loading', { from: { source, revision } });
@@ -265,8 +267,9 @@ test('a recovery opens no keyspace that was closed, and skips revisions above th
   await admin((keyspaces, limit) => keyspaces.load(content, limit));
   // The call times out after the deletion is committed, and before it retires the shard.
   const beginDeletion = (name: string) => {
-    const deadline = cluster.member('n4').clock.now() + 1;
-    const deleted = admin((keyspaces) => keyspaces.delete(name, { deadline }));
+    const timeOut = () => Promise.reject(new MatrixError('TIMEOUT', 'Injected'));
+    t.mock.method(KeyspaceShards.prototype, 'drop', timeOut, { times: 1 });
+    const deleted = admin((keyspaces, limit) => keyspaces.delete(name, limit));
     return assert.rejects(deleted, { outcome: 'unknown' });
   };
   await beginDeletion('e');

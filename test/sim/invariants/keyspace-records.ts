@@ -25,7 +25,7 @@ export async function inspectKeyspace(
   disk: Engine,
   { id }: { readonly id: ShardId },
 ): Promise<Inspection | undefined> {
-  const { state, leases, revisions, epochs } = await loadKeyspace(disk, id);
+  const { state, leases, revisions, epochs, auth } = await loadKeyspace(disk, id);
   const where = `The keyspace of shard ${id} on ${machine}`;
   if (state.phase === KeyspacePhase.DELETING)
     return { type: 'unfinished', reason: `${where} is being deleted` };
@@ -48,6 +48,8 @@ export async function inspectKeyspace(
     ...(change.valueBytes > 0 ? [toHex(records.changeKey(VALUE, change))] : []),
   ]);
   if (epochs.length > 0) expected.push(toHex(new Records(id).epochsKey()));
+  if (state.phase !== KeyspacePhase.UNSPECIFIED && auth.record.policyRevision > 0)
+    expected.push(toHex(new Records(id).authKey()));
   const stored = (await readKeys(disk, historyRange(id))).map(({ key }) => toHex(key));
   const odd =
     stored.find((key) => !expected.includes(key)) ?? expected.find((key) => !stored.includes(key));
