@@ -53,10 +53,13 @@ export function hasMagic(page: Buffer): boolean {
   return page.length >= META_BYTES && page.readUInt32LE(AT.magic) === MAGIC;
 }
 
+export function isIntact(page: Buffer): boolean {
+  return hasMagic(page) && page.readBigUInt64LE(CHECKSUM_AT) === checksumOf(page);
+}
+
 /** Throws DecodeError. */
 export function readMeta(page: Buffer): Meta {
-  if (!hasMagic(page) || page.readBigUInt64LE(CHECKSUM_AT) !== checksumOf(page))
-    throw new DecodeError('a meta page does not match its checksum');
+  if (!isIntact(page)) throw new DecodeError('a meta page does not match its checksum');
   const version = page.readUInt32LE(AT.version);
   if (version !== VERSION) throw new DecodeError(`it has the unknown bbolt version ${version}`);
   return {

@@ -9,6 +9,8 @@ import {
   ELEMENT_BYTES,
   type Entry,
   elementAt,
+  hasMagic,
+  isIntact,
   META_BYTES,
   type Meta,
   PAGE_HEADER_BYTES,
@@ -48,11 +50,8 @@ export class BboltReader {
 
   constructor(file: FileBytes) {
     this.#file = file;
-    const first = readMeta(this.#read(0, Buffer.alloc(META_BYTES)));
-    const { pageBytes } = first;
-    if (!PAGE_SIZES.includes(pageBytes)) throw new DecodeError(`its page size is ${pageBytes}`);
-    const second = readMeta(this.#read(pageBytes, Buffer.alloc(META_BYTES)));
-    this.#meta = { ...(second.transaction > first.transaction ? second : first), pageBytes };
+    this.#meta = newestMetaOf(file);
+    const { pageBytes } = this.#meta;
     if (this.#meta.pages * pageBytes > file.size) throw truncated();
     const walk = { pages: 0, buffers: [] };
     const root = this.#page(this.#meta.root, walk, 0);
@@ -136,8 +135,35 @@ export class BboltReader {
   }
 }
 
+export function hasMetaPage(file: FileBytes): boolean {
+  return [0, ...PAGE_SIZES].some((offset) => hasMagic(metaPageAt(file, offset)));
+}
+
 export function truncated(): DecodeError {
   return new DecodeError('it is truncated');
+}
+
+/** Like bbolt, it ignores a corrupt meta page, because a crash can tear the write of one. */
+function newestMetaOf(file: FileBytes): Meta {
+  const metaAt = (offset: number): Meta | undefined => {
+    const page = metaPageAt(file, offset);
+    return isIntact(page) ? readMeta(page) : undefined;
+  };
+  const first = metaAt(0);
+  if (first !== undefined && !PAGE_SIZES.includes(first.pageBytes))
+    throw new DecodeError(`its page size is ${first.pageBytes}`);
+  // The second page begins at the page size, which is unknown without the first.
+  const sizes = first === undefined ? PAGE_SIZES : [first.pageBytes];
+  const second = sizes.map(metaAt).find((meta, at) => meta?.pageBytes === sizes[at]);
+  const newest = (second?.transaction ?? -1) > (first?.transaction ?? -1) ? second : first;
+  if (newest === undefined) throw new DecodeError('neither meta page matches its checksum');
+  return newest;
+}
+
+/** Empty beyond the end of the file. */
+function metaPageAt(file: FileBytes, offset: number): Buffer {
+  if (offset + META_BYTES > file.size) return Buffer.alloc(0);
+  return file.read(offset, Buffer.alloc(META_BYTES));
 }
 
 function invalid(part: string): DecodeError {

@@ -29,6 +29,8 @@ export const BUCKET = {
 export const COMPACTIONS = ['finishedCompactRev', 'scheduledCompactRev'];
 export const REVISION_KEY_BYTES_MAX = 18;
 export const HASH_BYTES = 32;
+/** Every bbolt page size is a multiple of this, so a remainder must be the trailing hash. */
+export const BLOCK_BYTES = 4096;
 
 const [SEPARATOR, TOMBSTONE] = [0x5f, 0x74];
 
@@ -50,10 +52,18 @@ export function decodeRecord<Message>(
   }
 }
 
+/** The first byte is zero, because a revision is below 2^53. */
+export function isRevisionKey(key: Uint8Array): boolean {
+  const hasLength = isTombstoneKey(key) || key.length === REVISION_KEY_BYTES_MAX - 1;
+  return hasLength && key[0] === 0 && key[8] === SEPARATOR;
+}
+
 /** Throws DecodeError. */
 export function readRevisionKey(key: Uint8Array): RevisionKey {
-  const isTombstone = key.length === REVISION_KEY_BYTES_MAX && key.at(-1) === TOMBSTONE;
-  if (!(isTombstone || key.length === REVISION_KEY_BYTES_MAX - 1) || key[8] !== SEPARATOR)
-    throw new DecodeError('a revision is invalid');
-  return { revision: new ByteReader(key).u64(), isTombstone };
+  if (!isRevisionKey(key)) throw new DecodeError('a revision is invalid');
+  return { revision: new ByteReader(key).u64(), isTombstone: isTombstoneKey(key) };
+}
+
+function isTombstoneKey(key: Uint8Array): boolean {
+  return key.length === REVISION_KEY_BYTES_MAX && key.at(-1) === TOMBSTONE;
 }

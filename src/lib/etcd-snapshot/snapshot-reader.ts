@@ -9,15 +9,18 @@ import { equalBytes, toHex, toMapKey } from '../kernel/bytes.ts';
 import { Lease } from '../wire/gen/etcd/lease_pb.ts';
 import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
 import { readAuthBuckets } from './auth-buckets.ts';
-import { hasMagic, META_BYTES } from './bbolt-format.ts';
-import { BboltReader, type FileBytes, truncated } from './bbolt-reader.ts';
-import { BUCKET, COMPACTIONS, decodeRecord, HASH_BYTES, readRevisionKey } from './etcd-schema.ts';
+import { BboltReader, type FileBytes, hasMetaPage, truncated } from './bbolt-reader.ts';
+import {
+  BLOCK_BYTES,
+  BUCKET,
+  COMPACTIONS,
+  decodeRecord,
+  HASH_BYTES,
+  readRevisionKey,
+} from './etcd-schema.ts';
 import { KeySet } from './key-set.ts';
 
-/** Every bbolt page size is a multiple of this, so a remainder must be the trailing hash. */
-const BLOCK_BYTES = 4096;
 const HASHED_BYTES_MAX = 1024 * 1024;
-const GZIP_MAGIC = Uint8Array.of(0x1f, 0x8b);
 
 export class EtcdSnapshotReader {
   /** The SHA-256 of the database, in hexadecimal. */
@@ -29,10 +32,7 @@ export class EtcdSnapshotReader {
   readonly #database: BboltReader;
 
   constructor(file: FileBytes) {
-    const start = file.read(0, Buffer.alloc(Math.min(file.size, META_BYTES)));
-    if (equalBytes(start.subarray(0, 2), GZIP_MAGIC))
-      throw new DecodeError('it is compressed: unpack it with gunzip');
-    if (!hasMagic(start)) throw notOfEtcd();
+    if (!hasMetaPage(file)) throw notOfEtcd();
     const database = new BboltReader(file);
     this.#database = database;
     this.hash = checkHash(file);
@@ -101,5 +101,7 @@ function revisionOf(database: BboltReader): number {
 }
 
 function notOfEtcd(): DecodeError {
-  return new DecodeError("it is neither a snapshot of etcd nor a member's db file");
+  return new DecodeError(
+    "it is neither a snapshot of etcd nor a member's db file. It may need unpacking, as the .zip of k3s does",
+  );
 }

@@ -11,6 +11,7 @@ import { KeyValue } from '../wire/gen/etcd/mvcc_pb.ts';
 import { KeyspaceAuth } from '../wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { EtcdSnapshotReader } from './snapshot-reader.ts';
 import { EtcdSnapshotWriter } from './snapshot-writer.ts';
+import { StreamedUsers } from './streamed-users.ts';
 import { fileOf, memberFile } from './testing/sample-files.ts';
 
 const LEASES = [-5n, 7n, 2n ** 62n].map((id) => ({ id, ttlSeconds: 9_000_000_000 }));
@@ -131,7 +132,37 @@ test('a tree with a cycle is rejected', () => {
 });
 
 test('the error for another kind of file names the cause', () => {
-  assert.throws(() => read(gzipSync(write([]))), /it is compressed/);
-  for (const text of ['', 'key=value\n'.repeat(1000)])
-    assert.throws(() => read(utf8(text)), /neither a snapshot of etcd nor/);
+  for (const bytes of [gzipSync(write([])), utf8(''), utf8('key=value\n'.repeat(1000))])
+    assert.throws(() => read(bytes), /neither a snapshot of etcd nor.*may need unpacking/);
+});
+
+test("a member's file is read through its other meta page if one is corrupt", () => {
+  const without = (...pages: number[]): Buffer =>
+    pages.reduce((bytes, page) => bytes.fill(0, page * 4096, page * 4096 + 80), memberFile());
+  for (const page of [0, 1]) assert.equal(read(without(page)).length, 63);
+  assert.equal(read(memberFile().fill(1, 72, 73)).length, 63);
+  assert.throws(() => read(without(1).fill(1, 72, 73)), /neither meta page/);
+});
+
+test('the users of a snapshot are read as it arrives', () => {
+  // These names have the length and the separator of a revision.
+  const users = Array.from({ length: 4000 }, (_, at) => ({ name: `tenant-a_${1e7 + at}` }));
+  const encoded = KeyspaceAuth.encode({ enabled: true, revision: 9, users });
+  const keys = generateKeys(5, 3000, 6000);
+  const encodedBytes = keys.reduce((sum, one) => sum + KeyValue.encode(one).length, 0);
+  const size = { revision: 1e6, keys: keys.length, encodedBytes, leases: 3 };
+  const writer = new EtcdSnapshotWriter(size, encoded);
+  const bytes = Buffer.concat([
+    ...writer.start(),
+    ...writer.add(keys),
+    ...writer.finish(new Map()),
+  ]);
+  const stream = (all: Uint8Array): string => {
+    const streamed = new StreamedUsers();
+    for (let at = 0; at < all.length; at += 33_333) streamed.add(all.subarray(at, at + 33_333));
+    return toMapKey(streamed.finish());
+  };
+  assert.equal(stream(bytes), toMapKey(encoded));
+  assert.throws(() => stream(bytes.subarray(0, -1)), /it is truncated/);
+  assert.throws(() => stream(bytes.fill(1, 500_000, 500_100)), /does not match the hash/);
 });
