@@ -353,11 +353,11 @@ test('only root manages users, and a user sees only its own roles', async () => 
   await withHash(auth.userChangePassword, { name: 'root', password: 'toor' }, owner);
   const root = await logIn('root', 'toor');
   assert.deepEqual((await call(auth.userList, {}, root)).users, ['alice', 'root']);
-  const hashedPassword = Buffer.from(`$2a$31$${'a'.repeat(53)}`).toString('base64');
-  await assert.rejects(
-    call(auth.userChangePassword, { name: 'alice', hashedPassword }, root),
-    /cost/,
-  );
+  for (const start of ['$2a$15$.', '$2a$03$.', '$2a$10$']) {
+    const hashedPassword = btoa(`${start}${'.'.repeat(52)}`);
+    const changing = call(auth.userChangePassword, { name: 'alice', hashedPassword }, root);
+    await assert.rejects(changing, /must be valid, and its cost/);
+  }
 });
 
 test('only root disarms an alarm', async () => {

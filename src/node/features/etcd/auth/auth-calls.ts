@@ -23,7 +23,7 @@ import { EtcdError, etcdError, ignoreNotFound } from '../etcd-error.ts';
 import { type AuthState, ROOT } from '../state/auth/auth-state.ts';
 import { notRoot } from '../state/auth/authorize.ts';
 import { type Change, requireRole, requireUser, sortedNames } from '../state/auth/change-auth.ts';
-import { checkCost, PASSWORD_BYTES_MAX, Passwords } from './passwords.ts';
+import { checkHash, PASSWORD_BYTES_MAX, Passwords } from './passwords.ts';
 import { issueToken } from './tokens.ts';
 
 export type AuthCallsOptions = AuthChangesOptions;
@@ -164,5 +164,5 @@ async function read(
 /** Decodes a password hash from a client. Returns undefined if it is malformed or too long. */
 function decodeHash(base64: string): Uint8Array | undefined {
   if (base64.length > 1024 || !BASE64.test(base64)) return undefined;
-  return checkCost(Buffer.from(base64, 'base64'));
+  return checkHash(Buffer.from(base64, 'base64'));
 }

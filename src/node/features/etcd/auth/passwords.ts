@@ -1,5 +1,6 @@
 // Hashes and checks passwords with bcrypt, as etcd does, on Node's thread pool.
 
+import { HASH_COST_MAX, isUsableHash } from '../../../../lib/api/keyspace/password-hash.ts';
 import { view } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { DeadlineQueue } from '../../../../lib/retry/deadline-queue.ts';
@@ -11,11 +12,10 @@ export const PASSWORD_BYTES_MAX = 72;
 
 /** etcd's default bcrypt cost. Each increment doubles the hashing time. */
 const COST = 10;
-/** A tenant can set a hash, whose cost would otherwise occupy a thread for days. */
-const COST_MAX = 14;
 /** The pool has four threads, and the disk needs some. */
 const THREADS = 2;
-const HASH = /^\$2[a-z]\$(?<rest>(?<cost>\d\d)\$[./A-Za-z\d]{53})$/;
+/** Such as `$2a$`. */
+const VARIANT_BYTES = 4;
 
 export class Passwords {
   /** Each keyspace has one call at a time in `#threads`, so they take turns. */
@@ -40,8 +40,8 @@ export class Passwords {
   }
 
   async matches(password: string, hash: Uint8Array, call: KeyspaceQueuedCall): Promise<boolean> {
-    const { rest, cost } = partsOf(hash);
-    if (rest === undefined || cost > COST_MAX) return false;
+    if (!isUsableHash(hash)) return false;
+    const rest = view(hash).toString('latin1', VARIANT_BYTES);
     const { compare } = await import('bcrypt');
     const used = Buffer.from(password).subarray(0, PASSWORD_BYTES_MAX);
     // Go treats all variants alike, and the library rejects some.
@@ -53,13 +53,12 @@ export class Passwords {
   }
 }
 
-/** Rejects a hash from a client if its bcrypt cost would make logins too slow. */
-export function checkCost(hash: Uint8Array): Uint8Array {
-  if (partsOf(hash).cost <= COST_MAX) return hash;
-  throw new EtcdError(CODE.invalidArgument, `The bcrypt cost must be at most ${COST_MAX}`);
-}
-
-function partsOf(hash: Uint8Array): { readonly rest: string | undefined; readonly cost: number } {
-  const { rest, cost = 0 } = HASH.exec(view(hash).toString('latin1'))?.groups ?? {};
-  return { rest, cost: Number(cost) };
+/**
+ * Rejects a bcrypt hash from a client if its user could never log in. As in etcd, other bytes are a
+ * way to lock a user out.
+ */
+export function checkHash(hash: Uint8Array): Uint8Array {
+  if (isUsableHash(hash) || view(hash).toString('latin1', 0, 2) !== '$2') return hash;
+  const text = `The bcrypt hash must be valid, and its cost must be at most ${HASH_COST_MAX}`;
+  throw new EtcdError(CODE.invalidArgument, text);
 }
