@@ -145,7 +145,7 @@ async function measureExit(bench: Bench): Promise<Move> {
   return await measureMove(bench, {
     source: bench.tenant,
     target: etcd,
-    args: ['--to', etcd.url],
+    args: ['--to', etcd.url, '--allow-lower-revision'],
     stopWrites: () => run(bench.mkv('keyspace', 'set', 'default', '--read-only')),
   });
 }

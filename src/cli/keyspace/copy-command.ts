@@ -6,6 +6,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
+import { authApiOf } from '../auth/auth-api.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
 import { CliError, usageError } from '../exit-codes.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
@@ -23,7 +24,8 @@ import {
 const HELP = `
 Stop the writers first: the copy fails if the source changes, except by the end of a lease. It copies
 the keys of one revision, the leases with their ids, and the users and roles with their passwords.
-After an interruption, run it again.
+After an interruption, run it again. The etcd of --to must be at a higher revision than the keyspace:
+if it is not, the command prints how to prepare it.
 
 With --follow, the writers go on until the command is ready. It then ends when the source is a
 read-only keyspace, or when you have stopped the writers of an etcd and typed "stopped".
@@ -40,6 +42,8 @@ interface CopyOptions extends SettingsOptions, EtcdOptions {
   readonly to?: string;
   readonly follow?: boolean;
   readonly skipUsers?: boolean;
+  readonly skipHashCheck?: boolean;
+  readonly allowLowerRevision?: boolean;
   readonly quietFor?: number;
 }
 
@@ -58,6 +62,7 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
       new Option('--to <url>', 'fill the empty etcd at this client address').conflicts([
         'from',
         'fromKeyspace',
+        'skipHashCheck',
         'quota',
         'retention',
         'maxRequestBytes',
@@ -69,6 +74,13 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
       'the keyspace to read, if --from is a node of another cluster',
     )
     .option('--skip-users', 'leave out the users and roles, so that they do not protect the target')
+    .option('--skip-hash-check', "accept a member's db file, which may be corrupt or lack writes")
+    .addOption(
+      new Option(
+        '--allow-lower-revision',
+        "accept an etcd below the keyspace's revision, in which resumed watches miss changes",
+      ).conflicts('from'),
+    )
     .option('--follow', 'copy while the source is written, until its writers have stopped')
     .option(
       '--quiet-for <time>',
@@ -98,6 +110,7 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
   // Loaded on demand, so that the other commands start without gRPC.
   const { copyFrom, copyTo } = await import('./copy/run-copy.ts');
   const keyspaces = await keyspacesOf(options, context);
+  const { authEnabled: isClusterProtected } = await (await authApiOf(options, context)).whoami();
   const isImport = options.from !== undefined;
   const source = { keyspace: isImport ? options.fromKeyspace : name, quietFor: options.quietFor };
   using move = options.follow ? new MoveDialog(terminal, source) : undefined;
@@ -107,10 +120,11 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
     hasBegun = true;
     progress?.update(state);
   };
-  const [{ random }, { skipUsers }] = [context, options];
+  const [{ random }, { skipUsers, allowLowerRevision }] = [context, options];
   const warn = (text: string): void => (move ?? progress)?.note(`Warning: ${text}`);
-  const copy = { name, keyspaces, clock: new SystemClock(), random, onProgress, warn, skipUsers };
-  const request = { ...copy, location, options, move, cluster: keyspaces.target };
+  const copy = { name, keyspaces, clock: new SystemClock(), random, onProgress, warn };
+  const safety = { skipUsers, allowLowerRevision, isClusterProtected };
+  const request = { ...copy, ...safety, location, options, move, cluster: keyspaces.target };
   const copying = isImport ? copyFrom(request, settingsOf(options)) : copyTo(request);
   const result = await copying.catch((error: unknown) => {
     throw hasBegun ? withAdvice(CliError.from(error)) : error;

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { UsersOptions } from '../../../src/cli/keyspace/copy/carried-users.ts';
 import { copyFromEtcd } from '../../../src/cli/keyspace/copy/copy-from-etcd.ts';
 import { copyToEtcd } from '../../../src/cli/keyspace/copy/copy-to-etcd.ts';
 import { etcdSource } from '../../../src/cli/keyspace/copy/etcd-source.ts';
@@ -77,14 +78,18 @@ async function prepare(direction: Direction): Promise<void> {
   }
 }
 
-async function copy(direction: Direction, hook: Hook = (call) => call()): Promise<void> {
+async function copy(
+  direction: Direction,
+  hook: Hook = (call) => call(),
+  options: UsersOptions = {},
+): Promise<void> {
   const service = hookedService(rig, hook);
   const etcd = simulatedEtcd(rig, { keyspace: () => etcdName, hook });
   const reports = { onProgress() {}, warn() {} };
   const job = { name: 'k', keyspaces: { service, limit }, etcd, clock, random, ...reports };
   await (direction === 'from'
     ? copyFromEtcd({ ...job, etcd: etcdSource(etcd) }, {})
-    : copyToEtcd(job));
+    : copyToEtcd({ ...job, ...options, allowLowerRevision: true }));
 }
 
 /** False if the copy has reported a failure. */
@@ -202,6 +207,17 @@ test('a copy does not delete a keyspace that an overlapping copy has just opened
 test('a copy to an etcd rejects a lease that would end too early', async () => {
   await run(prepare('to').then(() => grant('etcd', 60)));
   await assert.rejects(run(copy('to')), /has lease 7 with a TTL of 60 s instead of 3600 s/);
+});
+
+test("a copy to an open etcd does not drop the protection of the cluster's users", async () => {
+  await run(prepare('to'));
+  const options = { isClusterProtected: true };
+  await assert.rejects(
+    run(copy('to', undefined, options)),
+    /requires no credentials.*--skip-users/,
+  );
+  assert.deepEqual(await run(contentOf('etcd')), []);
+  await run(copy('to', undefined, { ...options, skipUsers: true }));
 });
 
 test('a copy does not start ahead of the clock, from which a restore continues', async () => {

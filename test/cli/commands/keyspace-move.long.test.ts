@@ -51,11 +51,16 @@ async function writeAtRandom(): Promise<void> {
   await write().catch((error: unknown) => assert.ok(error instanceof EtcdError, error as Error));
 }
 
-async function prepare(direction: Direction): Promise<void> {
+/** The etcd of a move to it starts `lead` revisions above the source. */
+async function prepare(direction: Direction, lead = 1e9): Promise<void> {
   const existing = await keyspaces.list(limit());
   await Promise.all(existing.map(({ name }) => keyspaces.delete(name, limit())));
   await keyspaces.create({ name: 'source' }, limit());
-  if (direction === 'to') await keyspaces.create({ name: 'target' }, limit());
+  if (direction === 'to') {
+    const from = { source: 'a snapshot', revision: (await statusOf('source')).revision + lead };
+    await keyspaces.create({ name: 'target', from }, limit());
+    await keyspaces.open({ name: 'target', ...from }, limit());
+  }
   // More than the first two pages.
   await Promise.all(Array.from({ length: 90 }, (_, at) => put(`key/${10 + at}`)));
 }
@@ -218,6 +223,20 @@ test('a late delete counts as a write, even if it includes a key whose lease the
   };
   const { ended } = startMove('from', { hook, quietMs: 1000 });
   await assert.rejects(run(ended), /was written after revision/);
+});
+
+test('a move fails if it cannot rule out a write after its end', async () => {
+  let isGone = false;
+  const hook: Hook = (call, method) => {
+    if (isGone && method === 'Range') return Promise.reject(new MatrixError('UNAVAILABLE', 'Gone'));
+    isGone ||= method === 'open';
+    return call();
+  };
+  await run(prepare('from'));
+  await assert.rejects(run(startMove('from', { hook, quietMs: 1000 }).ended), /cannot rule out/);
+  isGone = false;
+  await run(prepare('from').then(setReadOnly));
+  await run(startMove('from', { hook }).ended);
 });
 
 test('a move waits for a source that has too many requests', async () => {

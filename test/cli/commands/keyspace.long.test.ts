@@ -18,6 +18,7 @@ import { memberFile } from '../../../src/lib/etcd-snapshot/testing/sample-files.
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { KeyspaceAuth } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { UnaryChannel } from '../../../src/lib/wire/grpc/unary-channel.ts';
 import { findFreeAddress } from '../../../src/node/core/transport/testing/free-address.ts';
 import { MkvNode, untilOutput } from '../../harness/mkv-node.ts';
@@ -236,7 +237,9 @@ test('a copy from a file rejects a corrupt one, and can leave out the users', as
   await fails(args, 2, /Cannot copy .*, because it is truncated/);
   assert.equal(await statusOf('filed'), undefined);
   await writeFile(file, memberFile());
-  await fails([...args, '--skip-users'], 0, /has no hash/);
+  await fails(args, 2, /has no hash.*--skip-hash-check/);
+  args.push('--skip-hash-check');
+  await node.ok([...args, '--skip-users']);
   const { keys, leases } = await contentOf('filed');
   assert.deepEqual([keys.length, leases.length], [63, 1]);
   await fails(args, 1, /its copy from etcd file \w+ at revision 70 .*is complete/);
@@ -253,6 +256,29 @@ test('a copy from a file names the quota that all its keys need', async (context
   await writeFile(file, [...writer.start(), ...writer.add(keys), ...writer.finish(new Map())]);
   await fails(copy('large', '--from', file, '--quota', '1MiB'), 1, /the keys need 4 MiB:/);
   await node.ok(['keyspace', 'delete', 'large', '--yes']);
+});
+
+test('a copy from a file names unusable hashes, and skips the keys of an ended lease', async (context) => {
+  const directory = await makeDirectory();
+  context.after(() => removeDirectory(directory));
+  const hashOf = (start: string) => utf8(start.padEnd(60, '.'));
+  const hashes = { a: '$2a$15$', b: '$2y$14$', c: '$2a$03$', d: 'sha256:' };
+  const users = Object.entries(hashes).map(([name, start]) => ({ name, password: hashOf(start) }));
+  const size = { revision: 1, keys: 2, encodedBytes: 100, leases: 1 };
+  const writer = new EtcdSnapshotWriter(size, KeyspaceAuth.encode({ users }));
+  const revisions = { createRevision: 1, modRevision: 1, version: 1 };
+  const keys = [keyOf('a', 'v'), keyOf('lock', 'v', 5n)].map((one) => ({ ...one, ...revisions }));
+  const parts = [...writer.start(), ...writer.add(keys), ...writer.finish(new Map([[5n, 60]]))];
+  const bytes = Buffer.concat(parts).subarray(0, -32);
+  // The file now has the lease 6 in place of 5.
+  bytes[bytes.lastIndexOf(Uint8Array.of(8, 5, 16, 60)) + 1] = 6;
+  const file = join(directory, 'db');
+  await writeFile(file, bytes);
+  const args = copy('hashed', '--from', file, '--skip-hash-check');
+  await fails(args, 1, /because "a", "c", "d" could never log in.*--skip-users/);
+  assert.equal(await statusOf('hashed'), undefined);
+  assert.match(await node.ok([...args, '--skip-users']), /copied 1 key /);
+  await node.ok(['keyspace', 'delete', 'hashed', '--yes']);
 });
 
 test('a copy continues with a larger quota, without the keys of a lease that has ended', async () => {
@@ -285,8 +311,9 @@ test('a copy fills an empty etcd, continues its own keys, and rejects any others
     const { keys, leases } = await contentOf(name);
     return { leases, keys: keys.map(({ key, value, lease }) => ({ key, value, lease })) };
   };
-  const args = copy('in', '--to', node.url);
   await emptyEtcd();
+  await fails(copy('in', '--to', node.url), 1, /Nothing was written.*--allow-lower-revision/s);
+  const args = copy('in', '--to', node.url, '--allow-lower-revision');
   await etcd.put([keyOf('z', 'foreign')]);
   await fails(args, 1, /not empty, and its key "z"/);
   assert.deepEqual([(await etcd.summary()).keys, await etcd.leases()], [1, []]);
@@ -349,7 +376,7 @@ test('a copy says which limits its source needs, in both directions', async () =
 
   await node.ok(['keyspace', 'set', 'wide', '--max-txn-ops=200']);
   await emptyEtcd();
-  const to = copy('wide', '--to', node.url);
+  const to = copy('wide', '--to', node.url, '--allow-lower-revision');
   await fails(to, 2, /with key "a": restart it with a higher --max-request-bytes/);
   await node.ok(['keyspace', 'set', 'default', '--max-request-bytes=4MiB']);
   await fails(to, 0, /allows less than keyspace wide: its clients may need --max-txn-ops 200/);

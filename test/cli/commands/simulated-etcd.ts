@@ -38,6 +38,7 @@ export function simulatedEtcd(
   const send = async (method: never, request: never): Promise<object> => {
     // These calls go below gRPC, which would reject the probe for the limit on requests.
     if (Object(request).key?.length > 2 ** 21) throw new MatrixError('TOO_LARGE', 'Too large');
+    if (Object(method).name === 'MemberList') return { members: [] };
     const response = await rig
       .begin<never, { header: object }>(method, request, { keyspace: keyspace() })
       .catch((error: unknown) => {

@@ -1,6 +1,7 @@
 // `mkv keyspace copy --follow` between real etcds and keyspaces, while their clients write.
 
 import assert from 'node:assert/strict';
+import { dirname } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ApiServer, type Call } from '../../harness/api-server.ts';
 import { MKV, mkv } from '../../harness/local-cluster.ts';
@@ -8,13 +9,16 @@ import { MkvNode, untilOutput } from '../../harness/mkv-node.ts';
 import { findProgram } from '../../harness/programs.ts';
 import { startProgram } from '../../harness/started-processes.ts';
 import { pause, until } from '../../harness/until.ts';
-import { startCluster } from './cluster.ts';
+import { createKeyspace, startCluster } from './cluster.ts';
+import { GO_MODULE, go } from './go-tests.ts';
+import { run } from './programs.ts';
 import {
   base64,
   contentOf,
   post,
   putOf,
   RELEASES,
+  type Release,
   revisionOf,
   type Server,
   save,
@@ -80,6 +84,23 @@ async function withoutRevisions(server: Server) {
 const setReadOnly = async (name: string, endpoint = url) =>
   assert.equal((await mkv('keyspace', 'set', name, '--read-only', '-e', endpoint)).code, 0);
 
+/** Expects the copy to reject a new etcd, and runs the commands that it prints. */
+async function prepareAsTold(
+  etcd: Awaited<ReturnType<typeof startEtcd>>,
+  { etcdutl }: Release,
+  args: string[],
+) {
+  const { code, output } = await mkv(...CLUSTER, ...args, '--to', etcd.url);
+  assert.deepEqual([code, await revisionOf(etcd)], [1, 1], output);
+  assert.match(output, /--allow-lower-revision/);
+  const tools = [await go('tool', '-C', GO_MODULE, '-n', 'etcdctl'), etcdutl];
+  const environment = { PATH: tools.map(dirname).join(':') };
+  const script = [`cd ${dirname(etcd.db)}`, ...(output.match(/^ {2}etcd.*/gm) ?? [])].join(' && ');
+  await run(['/bin/sh', '-c', script], environment);
+  await etcd.stop();
+  await etcd.start(`--data-dir=${dirname(etcd.db)}/default.bumped`);
+}
+
 for (const [version, install] of Object.entries(RELEASES))
   test(`keys move from an etcd ${version} that restarts, and back after an interruption`, async (t) => {
     const release = await install();
@@ -105,9 +126,14 @@ for (const [version, install] of Object.entries(RELEASES))
 
     await post(keyspace, 'lease/revoke', { ID: 99 });
     const stopAgain = await startWriter(t, keyspace);
+    await prepareAsTold(target, version === '3.4' ? await RELEASES['3.5']() : release, [
+      'keyspace',
+      'copy',
+      keyspace.keyspace,
+      '--follow',
+    ]);
     const interrupted = startMove(t, keyspace.keyspace, '--to', target.url);
     await interrupted.untilReady();
-    assert.match(interrupted.output(), /reuses revisions.*--bump-revision \d+/);
     interrupted.signal('SIGKILL');
     await interrupted.ended;
     const back = startMove(t, keyspace.keyspace, '--to', target.url);
@@ -117,6 +143,27 @@ for (const [version, install] of Object.entries(RELEASES))
     await stopAgain();
     assert.deepEqual(await withoutRevisions(target), await withoutRevisions(keyspace));
   });
+
+test('a watch that resumes in the etcd of a copy learns that it must list again', async (t) => {
+  const [release, source] = [await RELEASES['3.7'](), { url, keyspace: 'watched' }];
+  await createKeyspace(endpoints, source.keyspace);
+  await post(source, 'kv/txn', { success: [putOf('a', 'v')] });
+  const seen = await revisionOf(source);
+  const [prepared, used] = await Promise.all([startEtcd(t, release), startEtcd(t, release)]);
+  const copy = ['keyspace', 'copy', source.keyspace];
+  await prepareAsTold(prepared, release, copy);
+  while ((await revisionOf(used)) <= seen) {
+    await post(used, 'kv/txn', { success: [putOf('other', 'v')] });
+    await post(used, 'kv/deleterange', { key: base64('other') });
+  }
+  // The writers of a live move would overtake this etcd.
+  assert.equal((await mkv(...CLUSTER, ...copy, '--to', used.url, '--follow')).code, 1);
+  for (const etcd of [prepared, used]) {
+    const { code, output } = await mkv(...CLUSTER, ...copy, '--to', etcd.url);
+    assert.equal(code, 0, output);
+    await assert.rejects(post(etcd, 'kv/range', { key: base64('a'), revision: seen }), /compacted/);
+  }
+});
 
 test('a keyspace moves from another cluster, and ends when it is read-only', async (t) => {
   const other = await MkvNode.start('other');

@@ -19,6 +19,8 @@ export interface Release {
   readonly etcd: string;
   /** In 3.4 it is `etcdctl`. */
   readonly etcdutl: string;
+  /** Further flags of the server. */
+  readonly flags?: readonly string[];
 }
 
 const directory = await makeDirectory();
@@ -86,8 +88,9 @@ export async function startEtcd(t: TestContext, release: Release, restore?: read
   if (restore) await run([release.etcdutl, 'snapshot', 'restore', ...restore, ...member]);
   const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`];
   let etcd: Started;
-  const start = () => {
-    etcd = startCommand([release.etcd, ...member, ...urls, `--listen-peer-urls=${peerUrl}`]);
+  const start = (...flags: string[]) => {
+    const command = [release.etcd, ...member, ...urls, `--listen-peer-urls=${peerUrl}`];
+    etcd = startCommand([...command, ...(release.flags ?? []), ...flags]);
     return until({ what: 'etcd serves', withinMs: 60_000 }, () =>
       post({ url }, 'kv/range', { key: ALL.key }).then(
         () => '',

@@ -47,7 +47,7 @@ async function statusOf({ etcdutl }: Release, file: string): Promise<{ revision:
 }
 
 const copy = (name: string, file: string) =>
-  mkv('keyspace', 'copy', name, '--from', file, '--endpoint', source.url);
+  mkv('keyspace', 'copy', name, '--from', file, '--skip-hash-check', '--endpoint', source.url);
 await write(source, { prefix: 'a', lease: '5' });
 
 for (const [version, install] of Object.entries(RELEASES))

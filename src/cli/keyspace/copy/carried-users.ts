@@ -1,6 +1,8 @@
-// Decides, before a copy starts, whether it includes the users and roles, and holds them.
+// Holds the users and roles of a copy, and fails it if they cannot protect the target (ADR 0076).
 
-import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import { isUsableHash } from '../../../lib/api/keyspace/password-hash.ts';
+import { EMPTY, equalBytes } from '../../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { KeyspaceAuth } from '../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 
 export interface UsersSummary {
@@ -11,28 +13,32 @@ export interface UsersSummary {
 
 export interface UsersOptions {
   readonly skipUsers?: boolean | undefined;
-  /** Reports a problem that does not fail the copy, but may break its clients. */
-  readonly warn: (text: string) => void;
+  /** Whether the command's own cluster runs with `--auth`. */
+  readonly isClusterProtected?: boolean;
 }
 
 interface Route {
+  /** The highest bcrypt cost with which a user can log in to the target. */
+  readonly hashCostMax: number;
   /** Reads the source's users and roles, in the encoding of `KeyspaceService.users`. */
   read(): Promise<Uint8Array>;
-  /** Returns why the target cannot accept users and roles, or undefined if it can. */
-  findObstacle(): Promise<string | undefined>;
+  /** Returns why the target cannot accept these users and roles, or undefined if it can. */
+  findObstacle(auth: KeyspaceAuth): Promise<string | undefined>;
+  /** Whether the source is in a cluster that requires credentials, and the target requires none. */
+  losesClusterUsers(): Promise<boolean>;
 }
 
-/** The message must complete "The copy leaves out users and roles, because …". */
-export class UsersDeniedError extends Error {}
+export const SKIP_USERS_ADVICE =
+  'To copy only the keys, which the users then do not protect, pass --skip-users';
+const NAMES_MAX = 100;
 
 export class CarriedUsers {
   /** The users and roles that the last `refresh` read. Empty if the copy has none. */
   encoded: Uint8Array = EMPTY;
-  readonly #warn: UsersOptions['warn'];
-  #route: Route | undefined;
+  readonly #route: Route | undefined;
+  #isChecked = false;
 
-  constructor({ skipUsers, warn }: UsersOptions, route: Route) {
-    this.#warn = warn;
+  constructor({ skipUsers }: UsersOptions, route: Route) {
     this.#route = skipUsers === true ? undefined : route;
   }
 
@@ -42,25 +48,34 @@ export class CarriedUsers {
     return { auth: { users: users.length, roles: roles.length, enabled } };
   }
 
-  /** Reads the users. If they cannot be copied, it only warns, as such a copy was always valid. */
+  /** Reads the users, and throws if they cannot be copied. Call it before the first write. */
   async refresh(): Promise<void> {
     const route = this.#route;
     if (route === undefined) return;
-    const isFirst = this.encoded.length === 0;
-    const read = await route.read().catch((error: unknown) => {
-      if (isFirst && error instanceof UsersDeniedError) return error;
-      throw error;
-    });
-    if (read instanceof UsersDeniedError) return this.#leaveOut(read.message);
-    const obstacle = isFirst && read.length > 0 ? await route.findObstacle() : undefined;
-    if (obstacle !== undefined) return this.#leaveOut(obstacle);
-    this.encoded = read;
+    const read = await route.read();
+    if (this.#isChecked && equalBytes(read, this.encoded)) return;
+    const auth = KeyspaceAuth.decode(read);
+    const obstacle =
+      findUnusableHashes(auth, route.hashCostMax) ??
+      (read.length > 0 ? await route.findObstacle(auth) : undefined);
+    if (obstacle !== undefined) throw cannotCopy(obstacle);
+    if (!auth.enabled && (await route.losesClusterUsers()))
+      throw cannotCopy("the source's cluster has them, and the target requires no credentials");
+    [this.encoded, this.#isChecked] = [read, true];
   }
+}
 
-  #leaveOut(reason: string): void {
-    this.#route = undefined;
-    this.#warn(
-      `The copy leaves out users and roles, because ${reason}. They will not protect the target. Pass --skip-users if you intend that`,
-    );
-  }
+/** A user without a hash logs in with a certificate. */
+function findUnusableHashes({ users }: KeyspaceAuth, costMax: number): string | undefined {
+  const names = users
+    .filter(({ password }) => password.length > 0 && !isUsableHash(password, costMax))
+    .map(({ name }) => JSON.stringify(name));
+  if (names.length === 0) return undefined;
+  const rest = names.length > NAMES_MAX ? ` and ${names.length - NAMES_MAX} more` : '';
+  return `${names.slice(0, NAMES_MAX).join(', ')}${rest} could never log in: set passwords with a valid bcrypt hash of cost ${costMax} or less in the source`;
+}
+
+function cannotCopy(reason: string): MatrixError {
+  const text = `Cannot copy the users and roles, because ${reason}. ${SKIP_USERS_ADVICE}`;
+  return new MatrixError('PRECONDITION_FAILED', text);
 }

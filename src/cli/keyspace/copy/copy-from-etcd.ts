@@ -8,6 +8,7 @@ import {
   type KeyspaceStatus,
   QUOTA_BYTES_MAX,
 } from '../../../lib/api/keyspace/keyspace-service.ts';
+import { HASH_COST_MAX } from '../../../lib/api/keyspace/password-hash.ts';
 import { raisedLimitsOf, requestLimitsOf } from '../../../lib/api/keyspace/request-limits.ts';
 import { aboveLostRevisions, revisionFloorAt } from '../../../lib/api/kv/version-floor.ts';
 import { toHex } from '../../../lib/kernel/bytes.ts';
@@ -23,8 +24,9 @@ import { CarriedUsers, type UsersOptions } from './carried-users.ts';
 import { checkSizes } from './compare-limits.ts';
 import { type CopyResult, type ImportSource, type SourceSummary, Tally } from './copy.ts';
 import { ignore } from './etcd-client.ts';
+import type { RevisionOptions } from './target-revision.ts';
 
-export interface Copy<Etcd = ImportSource> extends UsersOptions {
+export interface Copy<Etcd = ImportSource> extends UsersOptions, RevisionOptions {
   readonly name: string;
   readonly keyspaces: Keyspaces;
   readonly etcd: Etcd;
@@ -32,6 +34,8 @@ export interface Copy<Etcd = ImportSource> extends UsersOptions {
   readonly random: Random;
   /** The first call also tells the command that the target may have changed. */
   readonly onProgress: (state: ProgressState) => void;
+  /** Reports a problem that does not fail the copy, but may break its clients. */
+  readonly warn: (text: string) => void;
 }
 
 export interface Load extends Copy {
@@ -74,8 +78,10 @@ export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>)
   const { name, etcd, clock, random } = copy;
   const { service, limit } = copy.keyspaces;
   const users = new CarriedUsers(copy, {
+    hashCostMax: HASH_COST_MAX,
     read: () => etcd.users(),
     findObstacle: () => findObstacle(copy),
+    losesClusterUsers: async () => copy.isClusterProtected === false && (await etcd.checksLogins()),
   });
   // Read the users first: their snapshot may take so long that the summary's revision is compacted.
   await users.refresh();

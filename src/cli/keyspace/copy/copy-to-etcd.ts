@@ -19,7 +19,8 @@ import {
 } from './copy.ts';
 import type { Copy } from './copy-from-etcd.ts';
 import type { EtcdClient } from './etcd-client.ts';
-import { addUsers, usersForEtcd } from './etcd-users.ts';
+import { checkRevision, compactAbove } from './target-revision.ts';
+import { TargetUsers } from './target-users.ts';
 
 /** Within etcd's default limits of a transaction. */
 export const ETCD_BATCH = { itemsMax: 128, bytesMax: 1024 * 1024 };
@@ -28,13 +29,19 @@ export async function copyToEtcd(copy: Copy<EtcdClient>): Promise<CopyResult> {
   const { name, etcd, keyspaces } = copy;
   const source = sourceOf(copy);
   const status = await keyspaces.service.status(name, keyspaces.limit());
+  const users = await TargetUsers.open(copy);
+  const { keys: found, revision: newest } = await etcd.summary();
+  const hasKeys = found > 0;
   // Nothing is written until the etcd is known to hold no other keys.
-  if ((await etcd.summary()).keys > 0)
-    await Tally.of(compare(source, etcd, (key) => notEmpty(etcd, key)));
+  if (hasKeys) await Tally.of(compare(source, etcd, (key) => notEmpty(etcd, key)));
+  const start = hasKeys ? await revisionBeforeKeys(etcd) : newest;
+  // Each lease that ends shows the source's watchers one more revision.
+  const seen = status.revision + status.leases;
+  await checkRevision(copy, { start, seen, hasKeys });
   await warnIfEtcdAllowsLess(copy, requestLimitsOf(status));
-  const users = usersForEtcd(copy);
-  await users.refresh();
   copy.onProgress({ done: 0 });
+  await compactAbove(copy, seen);
+  await users.sync();
   const tally = new Tally();
   let revision = 0;
   let leases: number | undefined;
@@ -45,13 +52,15 @@ export async function copyToEtcd(copy: Copy<EtcdClient>): Promise<CopyResult> {
     for (const keys of batchesOf(page.missing, ETCD_BATCH, sizeOf)) await putAlive(keys, etcd);
     copy.onProgress({ done: tally.keys, total: status.keys });
   }
-  await users.refresh();
+  await users.sync();
+  // A client may have written to the source before its first page was read.
+  await checkRevision(copy, { start, seen: revision + (leases ?? 0), hasKeys: true });
   if (await hasChanged(source, { revision, tally })) {
     const text = `Keyspace ${name} has changed since revision ${revision}: stop the writers, empty the etcd, and copy again`;
     throw new MatrixError('PRECONDITION_FAILED', text);
   }
   if (await differs(await Tally.of(etcd.pages()), { tally, source })) throw incomplete(copy);
-  await addUsers(copy, users.encoded);
+  await users.finish();
   const { keys, sizeBytes } = tally;
   return { revision, keys, sizeBytes, leases: leases ?? 0, ...users.result };
 }
@@ -78,6 +87,12 @@ async function* compare(
 
 async function* keysOf(etcd: EtcdClient): AsyncGenerator<KeyspaceKey, undefined> {
   for await (const { keys } of etcd.pages()) yield* keys;
+}
+
+async function revisionBeforeKeys(etcd: EtcdClient): Promise<number> {
+  let first = Number.POSITIVE_INFINITY;
+  for await (const { modRevision } of keysOf(etcd)) first = Math.min(first, modRevision);
+  return first - 1;
 }
 
 function sourceOf({ name, keyspaces: { service, limit } }: Copy<EtcdClient>): Server {

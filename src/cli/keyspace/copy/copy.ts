@@ -50,6 +50,8 @@ export interface ImportSource {
   content(revision: number): AsyncGenerator<KeyspaceContent>;
   /** The source's current users and roles, encoded as `KeyspaceService.users` returns them. */
   users(): Promise<Uint8Array>;
+  /** Whether its clients must log in. */
+  checksLogins(): Promise<boolean>;
   hasChanged(copied: Copied): Promise<boolean>;
 }
 

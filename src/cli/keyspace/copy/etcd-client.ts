@@ -3,15 +3,18 @@
 import type { KeyspaceKey, KeyspaceLease } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { HIGHEST_REQUEST_LIMITS } from '../../../lib/api/keyspace/request-limits.ts';
 import { HASH_BYTES } from '../../../lib/etcd-snapshot/etcd-schema.ts';
+import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { type KeyRange, utf8 } from '../../../lib/kernel/bytes.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
 import { type ErrorCode, hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import {
   Auth,
+  Cluster,
   KV,
   Lease,
   Maintenance,
+  type Member,
   type TxnRequestInit,
   type TxnResponse,
   Watch,
@@ -27,7 +30,7 @@ import { headersFor } from '../../../node/features/etcd/select-keyspace.ts';
 import { CliError } from '../../exit-codes.ts';
 import { RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
 import type { Page, Server, SourceSummary } from './copy.ts';
-import type { EtcdTarget } from './etcd-target.ts';
+import { type EtcdTarget, etcdctlFlagsOf, type Login } from './etcd-target.ts';
 
 export type EtcdChannel = Pick<UnaryChannel, 'call' | 'stream' | 'close'>;
 export type EtcdWatch = Omit<CallStream<never, WatchResponse>, 'send' | 'end'>;
@@ -37,11 +40,19 @@ const RENEWALS_AT_ONCE = 1000;
 const PROBED_KEY = utf8('matrixkv/read-only-probe');
 /** etcd lets gRPC receive this much more than `--max-request-bytes`. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
+/** As in etcd's Go client. Each change of a user or role outdates all JWT tokens. */
+const LOGINS_PER_CALL_MAX = 100;
+/** etcd 3.4 has no code for this, and other words. */
+const OLD_REVISION = /revision (of auth store|in header) is old/;
+const NOT_LOGGED_IN = /invalid auth token|user name is empty/;
+const WRONG_LOGIN = /authentication failed/;
 
 export class EtcdClient implements Server, Disposable {
   readonly #target: EtcdTarget;
   readonly #timeoutMs: number;
   readonly #channel: EtcdChannel;
+  /** Tried in this order. */
+  #logins: readonly Login[];
   #token: Promise<string> | undefined;
 
   /** The timeout applies to each call. */
@@ -49,11 +60,34 @@ export class EtcdClient implements Server, Disposable {
     this.#target = target;
     this.#timeoutMs = timeoutMs;
     this.#channel = channel;
+    this.#logins = target.user === undefined ? [] : [target.user];
   }
 
   get description(): string {
     const { keyspace, address } = this.#target;
     return `${keyspace === undefined ? 'The etcd' : `Keyspace ${keyspace}`} at ${address}`;
+  }
+
+  get hasCertificate(): boolean {
+    return this.#target.options?.etcdCert !== undefined;
+  }
+
+  get etcdctlFlags(): string {
+    return etcdctlFlagsOf(this.#target);
+  }
+
+  /** Prefers this login from now on, whenever the etcd accepts it. */
+  addLogin(login: Login): void {
+    this.#logins = [login, ...this.#logins.filter(({ password }) => password !== login.password)];
+    this.#token = undefined;
+  }
+
+  isLoggedIn(): Promise<boolean> {
+    return this.#run(Auth.methods.authenticate, async ({ headers }) => 'token' in headers);
+  }
+
+  async members(): Promise<readonly Member[]> {
+    return (await this.#call(Cluster, Cluster.methods.memberList, {})).members;
   }
 
   async summary(): Promise<SourceSummary> {
@@ -83,9 +117,17 @@ export class EtcdClient implements Server, Disposable {
     return (await this.#call(KV, KV.methods.range, { key, revision })).kvs[0];
   }
 
+  /** False if the revision is compacted. */
+  async hasRevision(revision: number): Promise<boolean> {
+    const reading = this.#call(KV, KV.methods.range, { key: ZERO, revision });
+    return (await reading.catch(ignore('HISTORY_GONE'))) !== undefined;
+  }
+
   /** Watches all keys. */
   watch(startRevision: number): Promise<EtcdWatch> {
     const method = Watch.methods.watch;
+    // etcd 3.4 reports an outdated token of a watch as a missing permission.
+    this.#token = undefined;
     return this.#run(method, async (call) => {
       const stream = this.#channel.stream(method, { ...call, service: Watch.typeName });
       const value = { key: ZERO, rangeEnd: ZERO, startRevision, fragment: true };
@@ -252,38 +294,47 @@ export class EtcdClient implements Server, Disposable {
     return this.#run(method, (call) => this.#channel.call(method, { ...call, service, request }));
   }
 
-  /** Authenticates again if the token has expired. */
+  /** Logs in again wherever etcd's Go client does (retry_interceptor.go, `shouldRefreshToken`). */
   async #run<Result>(
     method: { readonly name: string },
     work: (call: Pick<UnaryCall<never>, 'headers' | 'timeoutMs'>) => Promise<Result>,
   ): Promise<Result> {
-    const { keyspace, token: clusterToken } = this.#target;
-    const send = async (): Promise<Result> => {
-      this.#token ??= this.#authenticate();
-      const token = await (clusterToken?.() ?? this.#token).catch((error: unknown) => {
-        this.#token = undefined;
-        throw error;
-      });
-      const headers = { ...(keyspace && headersFor(keyspace)), ...(token && { token }) };
-      return await work({ headers, timeoutMs: this.#timeoutMs });
-    };
-    const used = this.#token;
+    const { keyspace } = this.#target;
     try {
-      return await send().catch((error: unknown) => {
-        if (used === undefined || !hasCode(error, 'UNAUTHENTICATED')) throw error;
-        if (this.#token === used) this.#token = undefined;
-        return send();
-      });
+      for (let logins = 1; ; logins += 1) {
+        const login = this.#currentToken();
+        const token = await login;
+        const headers = { ...(keyspace && headersFor(keyspace)), ...(token && { token }) };
+        try {
+          return await work({ headers, timeoutMs: this.#timeoutMs });
+        } catch (error) {
+          // This can also hit a call with only a certificate, which is then just repeated.
+          const isOld = OLD_REVISION.test(messageOf(error));
+          if (!(isOld || isLoggedOut(error)) || logins === LOGINS_PER_CALL_MAX) throw error;
+          if (this.#token === login) this.#token = undefined;
+          if (!isOld && (await this.#currentToken()) === token) throw error;
+        }
+      }
     } catch (error) {
       throw this.#explain(method, error);
     }
   }
 
+  #currentToken(): Promise<string> {
+    if (this.#target.token !== undefined) return this.#target.token();
+    this.#token ??= this.#authenticate().catch((error: unknown) => {
+      this.#token = undefined;
+      throw error;
+    });
+    return this.#token;
+  }
+
   #explain(method: { readonly name: string }, error: unknown): Error {
+    if (error instanceof DecodeError) return error;
     const { code, text } = MatrixError.from(error);
     const message = `${this.description} failed in ${method.name}: ${text}`;
     // Use a code of its own, because the usual ones add advice about the cluster's credentials.
-    if (code === 'UNAUTHENTICATED' || code === 'PERMISSION_DENIED')
+    if (code === 'PERMISSION_DENIED' || isLoggedOut(error) || WRONG_LOGIN.test(text))
       return new CliError('denied', message, 'ETCD_DENIED');
     // gRPC has one code for this and for a message that is too large.
     const isBusy = text.endsWith('too many requests');
@@ -294,18 +345,33 @@ export class EtcdClient implements Server, Disposable {
     });
   }
 
-  /** Returns etcd's auth token, or an empty string if no user is configured. */
+  /** Returns etcd's auth token, or an empty string without a login or without authentication. */
   async #authenticate(): Promise<string> {
-    const { user: request, keyspace } = this.#target;
-    if (request === undefined) return '';
+    const { user, keyspace } = this.#target;
     const headers = { ...(keyspace && headersFor(keyspace)) };
-    const call = { service: Auth.typeName, request, headers, timeoutMs: this.#timeoutMs };
-    return (await this.#channel.call(Auth.methods.authenticate, call)).token;
+    for (const request of this.#logins) {
+      const call = { service: Auth.typeName, request, headers, timeoutMs: this.#timeoutMs };
+      try {
+        return (await this.#channel.call(Auth.methods.authenticate, call)).token;
+      } catch (error) {
+        if (/authentication is not enabled/.test(messageOf(error))) break;
+        if (request === user || !WRONG_LOGIN.test(messageOf(error))) throw error;
+      }
+    }
+    return '';
   }
+}
+
+function isLoggedOut(error: unknown): boolean {
+  return hasCode(error, 'UNAUTHENTICATED') || NOT_LOGGED_IN.test(messageOf(error));
 }
 
 function channelTo(target: EtcdTarget): EtcdChannel {
   return new UnaryChannel({ ...target, responseBytesMax: RESPONSE_BYTES_MAX }, new SystemClock());
+}
+
+export function isDenied(error: unknown): error is CliError {
+  return error instanceof CliError && error.code === 'ETCD_DENIED';
 }
 
 /** Returns a `catch` handler that swallows errors with this code. */

@@ -4,7 +4,7 @@ import type { KeyspaceContent } from '../../../lib/api/keyspace/keyspace-service
 import { findHigherLimits } from './compare-limits.ts';
 import { hasChanged, type ImportSource } from './copy.ts';
 import type { EtcdClient } from './etcd-client.ts';
-import { usersReaderOf } from './etcd-users.ts';
+import { checksLogins, usersReaderOf } from './etcd-users.ts';
 
 export function etcdSource(etcd: EtcdClient): ImportSource {
   return {
@@ -13,6 +13,7 @@ export function etcdSource(etcd: EtcdClient): ImportSource {
     warnings: (keyspace) => findHigherLimits(etcd, keyspace),
     content: (revision) => contentOf(etcd, revision),
     users: usersReaderOf(etcd),
+    checksLogins: () => checksLogins(etcd),
     hasChanged: (copied) => hasChanged(etcd, copied),
   };
 }

@@ -13,6 +13,7 @@ import type { Current } from '../../credentials.ts';
 import { usageError } from '../../exit-codes.ts';
 import { textOf } from '../../file-text.ts';
 import { isHttps, type Security } from '../../http/endpoints.ts';
+import { shellWord } from '../../output/shell-word.ts';
 import { addressOf } from '../keyspace-connection.ts';
 
 export interface EtcdOptions {
@@ -24,11 +25,18 @@ export interface EtcdOptions {
   readonly etcdPasswordFile?: string;
 }
 
+export interface Login {
+  readonly name: string;
+  readonly password: string;
+}
+
 export interface EtcdTarget {
   /** `host:port`. */
   readonly address: string;
   readonly secureContext: SecureContext | undefined;
-  readonly user: { readonly name: string; readonly password: string } | undefined;
+  readonly user: Login | undefined;
+  /** The options that the target was made from. */
+  readonly options?: EtcdOptions;
   /** The keyspace to select if the address is a MatrixKV node. */
   readonly keyspace?: string | undefined;
   /** A MatrixKV token, which is sent instead of authenticating as `user`. */
@@ -53,6 +61,7 @@ export async function etcdTargetOf(url: string, options: EtcdOptions): Promise<E
       ? trustOnly(await readCa(options), await readKeyPair(options))
       : undefined,
     user: await readUser(options),
+    options,
     keyspace: options.fromKeyspace && checkKeyspaceName(options.fromKeyspace),
   };
 }
@@ -64,6 +73,15 @@ export async function keyspaceTargetOf(
 ): Promise<EtcdTarget> {
   const secureContext = isHttps(endpoint) ? trustOnly(await ca?.(), await keyPair?.()) : undefined;
   return { address: addressOf(endpoint), secureContext, user: undefined, keyspace, token };
+}
+
+/** The flags with which `etcdctl` reaches the same etcd. It asks for the password. */
+export function etcdctlFlagsOf({ address, secureContext, options = {} }: EtcdTarget): string {
+  const { etcdCacert: cacert, etcdCert: cert, etcdKey: key, etcdUser: user } = options;
+  const endpoints = `${secureContext === undefined ? 'http' : 'https'}://${address}`;
+  return Object.entries({ endpoints, cacert, cert, key, user })
+    .flatMap(([flag, value]) => (value === undefined ? [] : [`--${flag} ${shellWord(value)}`]))
+    .join(' ');
 }
 
 async function readCa({ etcdCacert: path }: EtcdOptions): Promise<string | undefined> {

@@ -18,7 +18,7 @@ import { EtcdSnapshotFile } from './snapshot-file.ts';
 export interface CopyRequest extends Omit<Copy, 'etcd'> {
   /** The value of `--from` or `--to`. */
   readonly location: string;
-  readonly options: EtcdOptions & { readonly timeout: number };
+  readonly options: EtcdOptions & { readonly timeout: number; readonly skipHashCheck?: boolean };
   /** Set only with `--follow`. */
   readonly move: MoveOptions | undefined;
   readonly cluster: Target;
@@ -39,7 +39,7 @@ export async function copyFrom(
   if (isFile) {
     if (move !== undefined || request.options.fromKeyspace !== undefined)
       throw usageError('--follow and --from-keyspace need an address, and not a file');
-    using file = new EtcdSnapshotFile(location);
+    using file = new EtcdSnapshotFile(location, request.options);
     return await copyFromEtcd({ ...request, etcd: file }, settings);
   }
   using etcd = await connect(request);

@@ -7,18 +7,19 @@ import { truncated } from '../../../lib/etcd-snapshot/bbolt-reader.ts';
 import { EtcdSnapshotReader } from '../../../lib/etcd-snapshot/snapshot-reader.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
-import { counted } from '../../../lib/kernel/quantity.ts';
 import { collectBuffersEarly } from '../../../node/core/storage/buffer-garbage.ts';
 import { type CliError, usageError } from '../../exit-codes.ts';
+import { SKIP_USERS_ADVICE } from './carried-users.ts';
 import type { ImportSource, SourceSummary } from './copy.ts';
 
 const PAGE = { itemsMax: 1000, bytesMax: 1024 * 1024 };
 const NOT_A_FILE =
   "it is not a regular file: name a snapshot on disk, or a member's member/snap/db";
 const IN_USE = 'it is being written: stop its etcd, or use `etcdctl snapshot save`';
+const NO_HASH =
+  "it has no hash: a member's db file may have corrupt values, and lacks the last writes unless the member was stopped gracefully. Use `etcdctl snapshot save`, or pass --skip-hash-check";
 
 export class EtcdSnapshotFile implements ImportSource, Disposable {
-  readonly #warnings: string[] = [];
   readonly #path: string;
   readonly #descriptor: number;
   readonly #stats: Stats;
@@ -28,7 +29,7 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
   #keys = 0;
 
   /** Reads the whole file once, so that a copy of a corrupt one creates nothing. */
-  constructor(path: string) {
+  constructor(path: string, { skipHashCheck }: { readonly skipHashCheck?: boolean }) {
     this.#path = path;
     try {
       // Opening a named pipe would otherwise wait for a writer.
@@ -42,6 +43,7 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
       this.#reader = readerOf(this.#descriptor, this.#stats.size);
       this.#leaseIds = new Set([0n, ...this.#reader.leases.map(({ id }) => id)]);
       this.#inspect();
+      if (!this.#reader.isVerified && skipHashCheck !== true) throw new DecodeError(NO_HASH);
     } catch (error) {
       const explained = this.#explain(error);
       closeSync(this.#descriptor);
@@ -60,7 +62,7 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
   }
 
   warnings(): Promise<readonly string[]> {
-    return Promise.resolve(this.#warnings);
+    return Promise.resolve([]);
   }
 
   async *content(): AsyncGenerator<KeyspaceContent> {
@@ -73,7 +75,15 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
   }
 
   async users(): Promise<Uint8Array> {
-    return usersInSnapshot(this.#reader, this.description);
+    try {
+      return this.#reader.users();
+    } catch (error) {
+      throw explainUsers(error, this.description);
+    }
+  }
+
+  checksLogins(): Promise<boolean> {
+    return Promise.resolve(false);
   }
 
   hasChanged(): Promise<boolean> {
@@ -91,29 +101,20 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
   }
 
   #inspect(): void {
-    let orphans = 0;
     for (const { key, value, lease } of this.#reader.keyViews()) {
+      if (!this.#leaseIds.has(lease)) continue;
       this.#keys += 1;
       this.#size.keyBytes += key.length;
       this.#size.sizeBytes += key.length + value.length;
-      if (!this.#leaseIds.has(lease)) orphans += 1;
     }
     if (this.#isInUse()) throw new DecodeError(IN_USE);
-    if (!this.#reader.isVerified) {
-      const text = `${this.description} has no hash, so corrupt values go unnoticed. If its member was not stopped gracefully, it may lack the last writes`;
-      this.#warnings.push(text);
-    }
-    if (orphans > 0) {
-      const text = `${this.description} lacks the lease of ${counted(orphans, 'key')}. Such a key never expires, as in etcd`;
-      this.#warnings.push(text);
-    }
   }
 
   *#readKeys(): Generator<KeyspaceKey> {
     const collectGarbage = collectBuffersEarly();
     for (const one of this.#reader.keys()) {
       collectGarbage(sizeOf(one));
-      yield this.#leaseIds.has(one.lease) ? one : { ...one, lease: 0n };
+      if (this.#leaseIds.has(one.lease)) yield one;
     }
   }
 
@@ -124,20 +125,13 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
   }
 }
 
-export function usersInSnapshot(reader: EtcdSnapshotReader, source: string): Uint8Array {
-  try {
-    return reader.users();
-  } catch (error) {
-    if (!(error instanceof DecodeError)) throw error;
-    const text = `${source} cannot be copied, because ${error.message}: pass --skip-users to copy only its keys`;
-    throw usageError(text);
-  }
+/** Adds advice to the error of reading the users from a snapshot. */
+export function explainUsers(error: unknown, source: string): unknown {
+  if (!(error instanceof DecodeError)) return error;
+  return usageError(`${source} cannot be copied, because ${error.message}. ${SKIP_USERS_ADVICE}`);
 }
 
-export function readerOf(
-  descriptor: number,
-  size = fstatSync(descriptor).size,
-): EtcdSnapshotReader {
+function readerOf(descriptor: number, size: number): EtcdSnapshotReader {
   const read = (offset: number, bytes: Buffer): Buffer => {
     const { length } = bytes;
     for (let done = 0; done < length; ) {

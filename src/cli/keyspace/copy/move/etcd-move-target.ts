@@ -6,48 +6,46 @@ import type { KeyspaceKey, KeyspaceLease } from '../../../../lib/api/keyspace/ke
 import { EMPTY, equalBytes, keyAfter, utf8 } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
-import type { Random } from '../../../../lib/kernel/random.ts';
 import {
   Compare_CompareTarget,
   type PutRequestInit,
   type RequestOpInit,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
-import type { CarriedUsers } from '../carried-users.ts';
 import { tooLargeForEtcd } from '../compare-limits.ts';
 import { isSameKey } from '../copy.ts';
 import { ETCD_BATCH } from '../copy-to-etcd.ts';
-import type { EtcdClient } from '../etcd-client.ts';
-import { addUsers } from '../etcd-users.ts';
+import { type EtcdClient, ignore } from '../etcd-client.ts';
+import { checkRevision, type RevisionOptions } from '../target-revision.ts';
+import type { TargetUsers } from '../target-users.ts';
 import { EtcdLeases } from './etcd-leases.ts';
 import type { MoveTarget, Span } from './move-target.ts';
 
-export interface EtcdMoveOptions {
+export interface EtcdMoveOptions extends RevisionOptions {
   readonly etcd: EtcdClient;
   readonly clock: Clock;
-  readonly random: Random;
-  readonly users: CarriedUsers;
+  readonly users: TargetUsers;
   /** Identifies the source. Only a move from the same one continues an unfinished move. */
   readonly origin: string;
-  readonly note: (text: string) => void;
+  /** How far the source's revision may still rise. */
+  readonly expectedRevisions: number;
 }
 
 const MARKER_NAME = 'matrixkv/unfinished-move';
 const MARKER = utf8(MARKER_NAME);
 /** The history counts against etcd's quota, and is compacted after this many written bytes. */
 const HISTORY_BYTES_MAX = 128 * 1024 * 1024;
-/** The margin that the documentation of Kubernetes recommends for a restore. */
-const REVISION_MARGIN = 1_000_000_000;
 
 export class EtcdMoveTarget implements MoveTarget, Disposable {
   readonly description: string;
   readonly isSame = isSameKey;
   readonly #options: EtcdMoveOptions;
   readonly #leases: EtcdLeases;
-  #marker = { createRevision: 0, modRevision: 0 };
+  #markerRevision = 0;
+  /** The etcd's revision before the first attempt. */
+  #start = 0;
   /** The revision that the etcd must have if only this move writes to it. */
   #revision = 0;
   #historyBytes = 0;
-  #hasWarned = false;
 
   constructor(options: EtcdMoveOptions) {
     this.description = options.etcd.description;
@@ -60,21 +58,26 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
   }
 
   async begin(sourceRevision: number): Promise<void> {
-    const { etcd, origin } = this.#options;
-    const [value, found] = [utf8(origin), await etcd.get(MARKER)];
-    if (found === undefined ? (await etcd.summary()).keys > 0 : !equalBytes(found.value, value)) {
+    const { etcd, users, origin, expectedRevisions } = this.#options;
+    const [value, marker] = [utf8(origin), await etcd.get(MARKER)];
+    const { revision, keys } = await etcd.summary();
+    const found = marker ?? (await this.#findDeletedMarker(revision));
+    if (found === undefined ? keys > 0 : !equalBytes(found.value, value)) {
       const text = `${this.description} is neither empty nor an unfinished move from ${origin}. Nothing was written`;
       throw new MatrixError('PRECONDITION_FAILED', text);
     }
-    this.#marker = found ?? { createRevision: 0, modRevision: 0 };
-    const { revision: modRevision } = await this.#send([putOf({ key: MARKER, value })]);
-    this.#marker = { createRevision: found?.createRevision ?? modRevision, modRevision };
+    this.#start = found === undefined ? revision : found.createRevision - 1;
+    // An unfinished move may use up the margin, because `prepare` has the last word.
+    const seen = sourceRevision + (found === undefined ? expectedRevisions : 0);
+    await checkRevision(this.#options, { start: this.#start, seen, hasKeys: keys > 0 });
+    await users.sync();
+    this.#markerRevision = marker?.modRevision ?? 0;
+    this.#markerRevision = (await this.#send([putOf({ key: MARKER, value })])).revision;
     await this.#leases.load();
     // Read after `load`, or a lease that expired before it would look like a client's write.
     this.#revision = await etcd.revision();
     // Fails before the writers are stopped if the user may not compact.
     await this.#compact();
-    this.#warnAboutRevisions(sourceRevision);
   }
 
   async *pages({ after, last }: Span): AsyncGenerator<readonly KeyspaceKey[]> {
@@ -109,23 +112,31 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
   }
 
   async prepare(sourceRevision: number): Promise<number> {
-    await this.#options.users.refresh();
+    const seen = sourceRevision + this.leases.size;
+    await checkRevision(this.#options, { start: this.#start, seen, hasKeys: true });
+    await this.#options.users.sync();
     // A lease holder expects a whole TTL after its last renewal at the source.
     await this.#leases.renewAll();
     await this.#compact();
     const { revision, keys } = await this.#options.etcd.summary();
     await this.#expect(revision);
-    this.#warnAboutRevisions(sourceRevision);
     return keys - 1;
   }
 
   async open(): Promise<void> {
-    const { users } = this.#options;
-    await addUsers(this.#options, users.encoded, () => this.#transact([deleteOf(MARKER)]));
+    await this.#transact([deleteOf(MARKER)]);
+    await this.#options.users.finish();
   }
 
   [Symbol.dispose](): void {
     this.#leases[Symbol.dispose]();
+  }
+
+  /** Finds the marker of a move that was interrupted within `open`, unless a write has followed. */
+  async #findDeletedMarker(revision: number): Promise<KeyspaceKey | undefined> {
+    const { etcd, users } = this.#options;
+    if (!users.isUnfinished) return undefined;
+    return await etcd.get(MARKER, revision - 1).catch(ignore('HISTORY_GONE'));
   }
 
   /** Replaces a lease, because etcd cannot change a TTL. A reused lease id can have a new TTL. */
@@ -150,7 +161,7 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
   async #send(
     success: readonly RequestOpInit[],
   ): Promise<{ readonly revision: number; readonly hasChanged: boolean }> {
-    const targetUnion = { case: 'modRevision', value: this.#marker.modRevision } as const;
+    const targetUnion = { case: 'modRevision', value: this.#markerRevision } as const;
     const compare = [{ key: MARKER, target: Compare_CompareTarget.MOD, targetUnion }];
     const { header, succeeded, responses } = await this.#options.etcd
       .transact({ compare, success })
@@ -178,15 +189,6 @@ export class EtcdMoveTarget implements MoveTarget, Disposable {
   async #compact(): Promise<void> {
     await this.#options.etcd.compact(this.#revision);
     this.#historyBytes = 0;
-  }
-
-  /** The move can only warn about reused revisions, because etcd has no call that bumps them. */
-  #warnAboutRevisions(sourceRevision: number): void {
-    if (this.#hasWarned || this.#marker.createRevision > sourceRevision) return;
-    this.#hasWarned = true;
-    this.#options.note(
-      `Warning: ${this.description} reuses revisions that the source's clients have seen, which breaks Kubernetes. For such clients, move to an etcd that was restored from an empty snapshot with --bump-revision ${sourceRevision + REVISION_MARGIN} --mark-compacted`,
-    );
   }
 }
 

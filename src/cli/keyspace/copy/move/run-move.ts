@@ -4,6 +4,7 @@
 import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { counted, formatDuration } from '../../../../lib/kernel/quantity.ts';
+import { CliError } from '../../../exit-codes.ts';
 import type { ProgressState } from '../../../output/progress.ts';
 import type { CopyResult, SourceSummary } from '../copy.ts';
 import type { EtcdClient } from '../etcd-client.ts';
@@ -76,9 +77,10 @@ export async function runMove(move: Move): Promise<MoveResult> {
       await check(attempt, await mirror.syncLeases());
       move.onReady();
       const result = await check(attempt, await follow(attempt));
+      const isFinal = (await source.isReadOnly()) && (await source.revision()) === result.revision;
       isOpening = true;
       await target.open();
-      await checkNoLaterWrites(attempt);
+      await checkNoLaterWrites(attempt, { isFinal });
       return result;
     } catch (error) {
       if (isOpening || !(error instanceof MatrixError && TRANSIENT.includes(error.code)))
@@ -141,14 +143,18 @@ async function check({ target }: Attempt, { revision, keys }: SourceSummary): Pr
   return { revision, keys, leases: target.leases.size };
 }
 
-async function checkNoLaterWrites({ source, mirror, target, note }: Attempt): Promise<void> {
+/** A final source was read-only at the move's last revision, so it may be gone by now. */
+async function checkNoLaterWrites(
+  { source, mirror, target }: Attempt,
+  { isFinal }: { readonly isFinal: boolean },
+): Promise<void> {
   const { revision } = mirror;
   const hasWrites = await mirror.hasLaterWrites().catch((error: unknown) => {
-    note(
-      `Warning: cannot check for writes after revision ${revision}. ${MatrixError.from(error).text}`,
-    );
+    if (isFinal) return false;
+    const text = `${target.description} is complete up to revision ${revision}, but lacks any later write, which the move cannot rule out: ${CliError.from(error).message}. Use it if the source is still at that revision. Otherwise empty or delete it, and run the command again`;
+    throw new CliError('failed', text);
   });
-  if (hasWrites !== true) return;
+  if (!hasWrites) return;
   const text = `${source.description} was written after revision ${revision}, at which the move has ended. ${target.description} lacks those writes: do not use it, empty or delete it, and run the command again`;
   throw new MatrixError('PRECONDITION_FAILED', text);
 }

@@ -1,6 +1,9 @@
 // Applies the changes of etcd's Auth service, with etcd's errors in etcd's order (etcd: authStore).
 
-import { AUTH_BYTES_MAX } from '../../../../../lib/api/keyspace/keyspace-users.ts';
+import {
+  AUTH_BYTES_MAX,
+  isValidPermission,
+} from '../../../../../lib/api/keyspace/keyspace-users.ts';
 import { compareBytes, EMPTY, equalBytes, utf8 } from '../../../../../lib/kernel/bytes.ts';
 import type { Permission, Role, User } from '../../../../../lib/wire/gen/etcd/auth_pb.ts';
 import {
@@ -11,7 +14,6 @@ import {
 import { etcdError } from '../../etcd-error.ts';
 import { AUTH_NAME_BYTES_MAX } from '../../etcd-limits.ts';
 import { AuthState, ROOT } from './auth-state.ts';
-import { isValidPermission } from './permissions.ts';
 
 export type Change = KeyspaceAuthChange['change'];
 

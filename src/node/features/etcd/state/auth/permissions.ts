@@ -1,5 +1,6 @@
 // The keys that one user may read and write (etcd: unifiedRangePermissions).
 
+import { isValidPermission } from '../../../../../lib/api/keyspace/keyspace-users.ts';
 import { search } from '../../../../../lib/collections/binary-search.ts';
 import { must } from '../../../../../lib/kernel/assert.ts';
 import { type Permission, Permission_Type } from '../../../../../lib/wire/gen/etcd/auth_pb.ts';
@@ -30,12 +31,6 @@ export class Permissions {
   require(access: Access, range: IndexRange): void {
     if (!this.covers(access, range)) throw etcdError('permissionDenied');
   }
-}
-
-/** An old etcd may have stored a permission that is not valid. It grants nothing. */
-export function isValidPermission(permission: Permission): boolean {
-  const { start, end } = rangeOf(permission);
-  return start !== '' && start < end;
 }
 
 function merged(granted: readonly Permission[]): IndexRange[] {
