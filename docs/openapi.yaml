@@ -3043,7 +3043,7 @@ components:
                 description: A release without authentication does not report its mode.
               isUnprotected:
                 type: boolean
-                description: A port listens beyond loopback with neither --auth nor --unprotected.
+                description: A port listens beyond loopback with neither --auth nor --unprotected, which only an older release allows.
               revision: { type: integer, description: The revision that the node uses. Absent if it has no policy. }
               tlsWarning:
                 type: string

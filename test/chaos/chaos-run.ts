@@ -110,7 +110,7 @@ export class ChaosRun {
     this.#planRandom = fork(random);
     const loadRandom = fork(random);
     const onFinding = (sentence: string): void => this.#find(sentence);
-    this.#nodes = PlainNodes.at(surroundings.places, FLAGS);
+    this.#nodes = PlainNodes.at(surroundings.places, [...FLAGS, '--unprotected']);
     this.#keeper = new NodeKeeper({ nodes: this.#nodes, onFinding });
     this.#maker = new FaultMaker({
       nodes: this.#nodes,

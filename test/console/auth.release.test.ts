@@ -1,5 +1,5 @@
 // The console with TLS and authentication. The tests share one cluster and run in order.
-// node0 has --auth, and node1 is unprotected.
+// node0 has --auth, and node1 does not.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -59,8 +59,7 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     await writeTlsDirectory(join(directory, 'tls'), await authority.issue(`${CLUSTER}/node`, aged));
     origin = nodes.url(0).replace('http', 'https');
     await start(0, '--auth');
-    const { host, port } = new URL(nodes.url(1));
-    await start(1, '--roles', 'data', '--http', `0.0.0.0:${port}`, '--http-advertise', host);
+    await start(1, '--roles', 'data');
     await until({ what: 'the cluster accepts changes', withinMs: PATIENCE_MS }, async () => {
       assert.equal(JSON.parse(await api('GET', 'stores')).stores.length, 2);
       await grant('alice', [
@@ -327,7 +326,7 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     await untilText(page.getByRole('alert'), /tls check warns: .*expire/);
   });
 
-  test('warns once about an unprotected node', async () => {
+  test('shows every section on a node without authentication', async () => {
     await nodes.kill(0);
     await page.context().close();
     ({ page, violations } = await openTab(
@@ -335,8 +334,7 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
       nodes.url(1).replace('http', 'https'),
       UNVERIFIED,
     ));
-    await untilText(page.getByRole('alert'), /node1 is unprotected.*--auth/);
-    assert.equal(await page.getByRole('alert').filter({ hasText: '--auth' }).count(), 1);
+    await page.getByRole('link', { name: 'Shards' }).first().waitFor();
     assert.deepEqual((await sections()).slice(0, 4), ['Overview', 'Nodes', 'Shards', 'Keys']);
   });
 });

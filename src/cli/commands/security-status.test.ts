@@ -21,13 +21,12 @@ test('nodes that agree cause no warning, even next to an older release', () => {
   assert.deepEqual(summarize([PLAIN, { ...PLAIN, tlsMode: 'unknown' }], ['n2']), off);
 });
 
-test('the warnings name the nodes that are unprotected, differ, lag or do not respond', () => {
-  const open = { ...PLAIN, tlsMode: 'prefer', isUnprotected: true };
+test('the warnings name the nodes that differ, lag or do not respond', () => {
+  const open = { ...PLAIN, tlsMode: 'prefer' };
   assert.deepEqual(summarize([PROTECTED, { ...PROTECTED, revision: 6 }, open], ['n3']), {
     tls: 'mixed',
     authentication: 'mixed',
     warnings: [
-      'anyone who can reach n2 can read and write all keys: use --tls require and --auth, or acknowledge this with --unprotected',
       '--tls differs: require (n0, n1), prefer (n2)',
       '--auth differs: on (n0, n1), off (n2). Anyone can read and write all keys through n2: start every node with --tls require and --auth',
       'the latest change of users or roles has not reached n1',

@@ -20,14 +20,8 @@ export function summarizeSecurity(status: AuthStatus): SecurityStatus {
   const reporting = nodes.filter(({ tlsMode }) => tlsMode !== 'unknown');
   const tls = groupNames(reporting, (node) => node.tlsMode);
   const auth = groupNames(nodes, (node) => (node.authEnabled ? 'on' : 'off'));
-  const unprotected = namesOf(nodes.filter((node) => node.isUnprotected));
   const outdated = namesOf(nodes.filter((one) => one.authEnabled && (one.revision ?? 0) < latest));
   const warnings: string[] = [];
-  if (unprotected.length > 0) {
-    warnings.push(
-      `anyone who can reach ${listNames(unprotected)} can read and write all keys: use --tls require and --auth, or acknowledge this with --unprotected`,
-    );
-  }
   if (tls.size > 1) warnings.push(`--tls differs: ${describeGroups(tls)}`);
   if (auth.size > 1) {
     const open = listNames(auth.get('off') ?? []);

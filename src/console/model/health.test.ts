@@ -74,7 +74,7 @@ test('healthOf() gives the shards time to report to a new leader of Prophet', ()
   assert.deepEqual(tones, ['neutral', 'critical']);
 });
 
-test('securityWarnings() ignores nodes on loopback, and other checks', () => {
+test('securityWarnings() ignores an open cluster, and other checks', () => {
   const nodes = [
     { name: 'node1', authEnabled: false, isUnprotected: false, tlsMode: 'off' as const },
   ];
@@ -85,7 +85,7 @@ test('securityWarnings() ignores nodes on loopback, and other checks', () => {
 test('securityWarnings() keeps the auth check of a node that has authentication', () => {
   const nodes = [
     { name: 'node1', authEnabled: true, isUnprotected: false, tlsMode: 'off' as const },
-    { name: 'node2', authEnabled: false, isUnprotected: true, tlsMode: 'off' as const },
+    { name: 'node2', authEnabled: false, isUnprotected: false, tlsMode: 'off' as const },
   ];
   const checks = [{ name: 'auth', warning: 'the policy is stale' }];
   const [cluster = '', ...own] = securityWarnings(nodes, { checks });

@@ -91,10 +91,7 @@ export function securityWarnings(
     ? subjects(nodes, 'running without authentication', ({ authEnabled }) => !authEnabled).map(
         (fact) => `${fact}, so clients can bypass the permissions of the other nodes. ${remedy}.`,
       )
-    : subjects(nodes, 'unprotected', ({ isUnprotected }) => isUnprotected).map(
-        (fact) =>
-          `${fact}: anyone on the network can read, write and administer. ${remedy}. If the network itself restricts access, set --unprotected.`,
-      );
+    : [];
   const own = health.checks.flatMap(({ name, warning }) =>
     warning && ['tls', 'auth'].includes(name)
       ? [`This node's ${name} check warns: ${warning}`]

@@ -103,7 +103,7 @@ export const OPTIONS = {
   unprotected: {
     default: 'false',
     isSwitch: true,
-    help: 'acknowledge that a port listens beyond loopback without --auth; otherwise the node warns',
+    help: 'allow a port beyond loopback without --auth; anyone who reaches it has full access',
   },
   'initial-prophet': {
     value: 'NAME=HOST:PORT,...',

@@ -15,6 +15,8 @@ const GOOD: Readonly<Record<string, string>> = {
   'initial-prophet': 'node1=127.0.0.1:9081,node0=127.0.0.1:9080',
 };
 
+const UNPROTECTED = { MATRIXKV_UNPROTECTED: 'true' };
+
 function parse(changes: Readonly<Record<string, string | undefined>>, environment = {}): Config {
   const argv = Object.entries({ ...GOOD, ...changes }).flatMap(([name, value]) =>
     value === undefined ? [] : [`--${name}`, value],
@@ -146,21 +148,20 @@ test('parseConfig() reads the options of authentication, which needs --tls requi
   });
 });
 
-test('parseConfig() marks a node as unprotected if a port listens beyond loopback', () => {
-  for (const host of ['localhost', '127.1.2.3', '[::1]']) {
-    assert.equal(parse({ http: `${host}:80` }).isUnprotected, undefined);
-  }
+test('parseConfig() allows a port beyond loopback only with --auth or --unprotected', () => {
+  for (const host of ['localhost', '127.1.2.3', '[::1]']) parse({ http: `${host}:80` });
   for (const open of [
     { listen: '[::]:9080' },
     { http: '10.0.0.1:80' },
     { http: '127.example:80' },
+    { 'etcd-listen': '0.0.0.0:2379=a' },
   ]) {
-    assert.equal(parse({ ...open, 'tls-dir': 'pem' }).isUnprotected, true);
-    assert.equal(parse(open, { MATRIXKV_UNPROTECTED: 'true' }).isUnprotected, undefined);
-    assert.equal(
-      parse({ ...open, 'tls-dir': 'pem' }, { MATRIXKV_AUTH: 'true' }).isUnprotected,
-      undefined,
-    );
+    for (const tls of [{}, { 'tls-dir': 'pem' }]) {
+      const text = refusal(() => parse({ ...open, ...tls }));
+      assert.match(text, /is not a loopback address.*--auth.*--unprotected/);
+    }
+    parse(open, UNPROTECTED);
+    parse({ ...open, 'tls-dir': 'pem' }, { MATRIXKV_AUTH: 'true' });
   }
 });
 
@@ -175,7 +176,10 @@ test('parseConfig() accepts a custom ballast size, or 0 for none', () => {
 });
 
 test('parseConfig() advertises its --initial-prophet address when it listens on all interfaces', () => {
-  const config = parse({ listen: '0.0.0.0:9080', http: '[::]:8080', 'http-advertise': 'h:8080' });
+  const config = parse(
+    { listen: '0.0.0.0:9080', http: '[::]:8080', 'http-advertise': 'h:8080' },
+    UNPROTECTED,
+  );
   assert.equal(config.advertise, '127.0.0.1:9080');
   assert.equal(config.httpAdvertise, 'h:8080');
 });
@@ -264,14 +268,13 @@ test('a member of Prophet that is not listed needs --join', () => {
 test('--etcd-listen can be repeated, binds keyspaces, and needs ports of its own', () => {
   const argv = Object.entries(GOOD).map(([name, value]) => `--${name}=${value}`);
   const repeated = ['--etcd-listen=127.0.0.1:2379', '--etcd-listen=[::1]:2380=a,0.0.0.0:2381=b'];
-  const config = parseConfig([...argv, ...repeated, '--create-default-keyspace'], {});
+  const config = parseConfig([...argv, ...repeated, '--create-default-keyspace'], UNPROTECTED);
   assert.deepEqual(config.etcdListen, [
     { host: '127.0.0.1', port: 2379 },
     { host: '::1', port: 2380, keyspace: 'a' },
     { host: '0.0.0.0', port: 2381, keyspace: 'b' },
   ]);
   assert.equal(config.createsDefaultKeyspace, true);
-  assert.equal(config.isUnprotected, true);
   for (const [value, expected] of [
     ['2379', /is not an address/],
     ['127.0.0.1:2379=', /invalid keyspace name/],

@@ -2,7 +2,7 @@
 
 import { BlockList, isIP } from 'node:net';
 import { initialClusterId } from '../../lib/kernel/cluster/cluster-lineage.ts';
-import type { HostPort } from '../../lib/kernel/quantity.ts';
+import { formatHostPort, type HostPort } from '../../lib/kernel/quantity.ts';
 import { type OptionSource, reject } from './config-source.ts';
 
 export interface SecurityConfig {
@@ -10,8 +10,6 @@ export interface SecurityConfig {
   readonly tls?: { readonly mode: 'prefer' | 'require'; readonly directory: string };
   /** Absent without `--auth`. */
   readonly auth?: { readonly maxAgeMs: number; readonly serviceAccounts?: ServiceAccountConfig };
-  /** A port listens beyond loopback without `--auth`, and `--unprotected` is not set. */
-  readonly isUnprotected?: true;
 }
 
 export interface ServiceAccountConfig {
@@ -35,8 +33,12 @@ export function readSecurity(source: OptionSource, node: NodeFacts): SecurityCon
   };
   const isAcknowledged = source.isSet('unprotected');
   if (!source.isSet('auth')) {
-    const isLocal = [node.listen, node.http, ...node.etcdListen].every(isLoopback);
-    return isLocal || isAcknowledged ? tls : { ...tls, isUnprotected: true };
+    const exposed = [node.listen, node.http, ...node.etcdListen].find((one) => !isLoopback(one));
+    if (exposed === undefined || isAcknowledged) return tls;
+    return reject(
+      `${formatHostPort(exposed)} is not a loopback address, so anyone who reaches it could read, write and ` +
+        'administer the cluster: set --tls-dir and --auth, or accept this with --unprotected',
+    );
   }
   if (tls.tls?.mode === 'require') return { ...tls, auth };
   return reject(

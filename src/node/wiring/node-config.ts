@@ -68,8 +68,6 @@ export interface NodeConfig {
   };
   /** Defaults to `off`. */
   readonly tlsMode?: 'off' | 'prefer' | 'require';
-  /** A port listens beyond loopback without `--auth`, and `--unprotected` is not set. */
-  readonly isUnprotected?: boolean;
   /** The release of this program. */
   readonly version: string;
   /** Overrides the highest cluster version that this release supports. */

@@ -55,8 +55,8 @@ export class Node extends CoreNode {
     const { store } = storage;
 
     // Changes of the access policy.
-    const { tlsMode = 'off', isUnprotected = false } = config;
-    const authReports = new AuthReports({ ...cluster, tlsMode, isUnprotected, cache });
+    const { tlsMode = 'off' } = config;
+    const authReports = new AuthReports({ ...cluster, tlsMode, cache });
     const policyAdmin = new PolicyAdmin({ ...cluster, reports: authReports });
     this.policyAdmin = policyAdmin;
 

@@ -41,6 +41,7 @@ suite('A host without IPv6', { skip }, () => {
     const [peers, users] = [new URL(`http://${nodes.peerAddress(0)}`), new URL(nodes.url(0))];
     await nodes.start(
       0,
+      '--unprotected',
       '--listen',
       `[::]:${peers.port}`,
       '--advertise',

@@ -107,7 +107,7 @@ test('only a data node waits for its first load to become ready', async () => {
 
 test('a node without --auth manages the policy, but never polls and is never pending', async () => {
   const cluster = await PolicyCluster.start({
-    configOf: (name) => (name === 'n4' ? { tlsMode: 'prefer', isUnprotected: true } : AUTH),
+    configOf: (name) => (name === 'n4' ? { tlsMode: 'prefer' } : AUTH),
   });
   const callers = new Set<string>();
   cluster.interference.request = (request, from) => {
@@ -119,6 +119,12 @@ test('a node without --auth manages the policy, but never polls and is never pen
   assert.deepEqual([callers.size, callers.has('n4')], [2, false]);
   assert.deepEqual((await cluster.status('n1')).nodes.slice(2), [
     { name: 'n3', authEnabled: true, tlsMode: 'off', isUnprotected: false, revision: 1 },
-    { name: 'n4', authEnabled: false, tlsMode: 'prefer', isUnprotected: true, revision: undefined },
+    {
+      name: 'n4',
+      authEnabled: false,
+      tlsMode: 'prefer',
+      isUnprotected: false,
+      revision: undefined,
+    },
   ]);
 });

@@ -26,6 +26,7 @@ describe('nodes on both IP families', { skip: !HAS_IPV6, timeout: 60_000 }, () =
       const everywhere = (address: string): string => address.replace('127.0.0.1', '[::]');
       await cluster.start(
         index,
+        '--unprotected',
         '--listen',
         everywhere(peers),
         '--advertise',

@@ -8,6 +8,7 @@ const NODE = {
   authEnabled: booleanIn,
   /** `unknown` for a release that does not support authentication. */
   tlsMode: oneOf<'off' | 'prefer' | 'require' | 'unknown'>(),
+  /** Only older releases start beyond loopback with neither `--auth` nor `--unprotected`. */
   isUnprotected: booleanIn,
   /** The revision of the node's policy. Absent without `--auth`, and before the first load. */
   revision: optional(numberIn),

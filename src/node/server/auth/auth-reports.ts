@@ -16,7 +16,6 @@ export interface AuthReportsOptions extends FanOutOptions {
   /** Undefined without `--auth`. */
   readonly cache: PolicyCache | undefined;
   readonly tlsMode: NodeAuthStatus['tlsMode'];
-  readonly isUnprotected: boolean;
   /** Absent with `--tls off`. */
   readonly tlsHealth?: (() => TlsHealth) | undefined;
 }
@@ -40,7 +39,7 @@ export class AuthReports {
 
   /** This node's report. Resolves by the deadline. */
   async local({ minRevision, deadline }: AuthQuery): Promise<NodeAuthStatus> {
-    const { clock, cache, nodeName: name, tlsMode, isUnprotected } = this.#options;
+    const { clock, cache, nodeName: name, tlsMode } = this.#options;
     if (cache !== undefined) {
       const settled = new AbortController();
       const timeout = sleep(clock, Math.max(0, deadline - clock.now()), settled.signal);
@@ -48,7 +47,8 @@ export class AuthReports {
     }
     const revision = cache?.policy?.revision;
     const warning = warningField(this.#options.tlsHealth?.().warning);
-    return { name, authEnabled: cache !== undefined, tlsMode, isUnprotected, revision, ...warning };
+    const authEnabled = cache !== undefined;
+    return { name, authEnabled, tlsMode, isUnprotected: false, revision, ...warning };
   }
 
   /** The reports of this node and the given ones, sorted by name. */
