@@ -27,8 +27,9 @@ info:
     names what an operation needs: `read` or `write` on its keys, `monitor`, `admin`, or only valid credentials
     (`authenticated`). With `read-or-write`, it depends on the request.
 
-    **Browsers**: cross-site requests are rejected with 403. To prevent DNS rebinding, a node that listens on
-    a loopback address also rejects unknown public names in `Host`. If a proxy forwards its own host name,
+    **Browsers**: cross-site requests are rejected with 403. To prevent DNS rebinding, a node without `--auth`
+    also rejects a browser's request for an unknown `Host`, and a node on a loopback address rejects unknown
+    public names from any client. If a proxy forwards its own host name,
     add that name to the node's `--http-names`.
 
     **Bytes in JSON** are written as text if they are valid UTF-8. Otherwise the enclosing object has

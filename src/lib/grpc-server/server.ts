@@ -13,6 +13,9 @@ import { STATUS } from './status.ts';
 /** Runs when the headers have arrived, before any message. An exception ends the process. */
 export type Handler = (call: Call) => void;
 
+/** Returns why a call with these headers is denied, or undefined to serve it. */
+export type Screen = (headers: Call['headers']) => string | undefined;
+
 export interface ServerOptions {
   readonly clock: Clock;
   readonly anonymous?: AnonymousLimiter | undefined;
@@ -38,6 +41,7 @@ export class GrpcServer {
   readonly #handlers = new Map<string, Handler>();
   readonly #connections = new Set<Connection>();
   readonly #listeners: ((connection: Connection) => void)[] = [];
+  #screen: Screen | undefined;
   #isClosed = false;
 
   constructor(options: ServerOptions) {
@@ -51,6 +55,11 @@ export class GrpcServer {
   /** `service` is the full name, such as `grpc.health.v1.Health`. */
   addMethod(service: string, method: string, handler: Handler): void {
     this.#handlers.set(`/${service}/${method}`, handler);
+  }
+
+  /** Sets the one check that precedes the handlers of all methods. */
+  screenCalls(screen: Screen): void {
+    this.#screen = screen;
   }
 
   /** The listener gets each new connection, before its first call. */
@@ -101,7 +110,12 @@ export class GrpcServer {
     // The limits for anonymous connections may have closed this one.
     if (connection.socket.destroyed) return;
     const { fallback } = this.#options;
-    if (headers[':method'] !== 'POST' || !headers['content-type']?.startsWith('application/grpc')) {
+    const denial = this.#screen?.(headers);
+    if (denial !== undefined) call.end({ code: STATUS.permissionDenied, details: denial });
+    else if (
+      headers[':method'] !== 'POST' ||
+      !headers['content-type']?.startsWith('application/grpc')
+    ) {
       if (fallback === undefined) call.rejectAsHttp();
       else fallback(call);
     } else if (timeout !== undefined && !TIMEOUT.test(timeout))

@@ -7,6 +7,7 @@ export const STATUS = {
   ok: 0,
   deadlineExceeded: 4,
   notFound: 5,
+  permissionDenied: 7,
   resourceExhausted: 8,
   unimplemented: 12,
   internal: 13,

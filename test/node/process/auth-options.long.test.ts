@@ -2,13 +2,18 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { connect } from 'node:http2';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { exportJWK, generateKeyPair, SignJWT } from 'jose';
+import { STATUS } from '../../../src/lib/grpc-server/status.ts';
+import { NODE_EXIT_CODES } from '../../../src/lib/kernel/cluster/node-exit-codes.ts';
 import { TestAuthority, writeTlsDirectory } from '../../../src/lib/tls/testing/test-authority.ts';
+import { call as callHttp } from '../../harness/http-calls.ts';
 import { samplesIn, sumOf } from '../../harness/metric-samples.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
@@ -17,21 +22,33 @@ import { eventually } from '../../harness/until.ts';
 const ISSUER = 'https://kubernetes.example';
 const ACCOUNT = 'system:serviceaccount:shop:app';
 
-test('a node that listens beyond loopback without --auth starts, is ready, and warns', async (t) => {
+test('a node beyond loopback needs --unprotected, and then still keeps web pages out', async (t) => {
   const nodes = await PlainNodes.prepare({ nodes: 1 });
   t.after(() => nodes.close());
   const { host, port } = new URL(nodes.url(0));
-  const node = await nodes.start(0, '--http', `0.0.0.0:${port}`, '--http-advertise', host);
+  const open = ['--http', `0.0.0.0:${port}`, '--http-advertise', host, '--create-default-keyspace'];
+  const rejected = await nodes.start(0, ...open);
+  await eventually('the node exits', () => !rejected.isRunning());
+  assert.equal((await rejected.ended).code, NODE_EXIT_CODES.usage);
+  assert.match(rejected.output(), /--auth.*--unprotected/);
+  assert.ok(!existsSync(join(nodes.dataDirectory(0), 'db')));
+
+  await nodes.start(0, ...open, '--unprotected');
   await nodes.untilReady([0], 60_000);
-  const remedy = /set --auth, or acknowledge this with --unprotected/;
-  await eventually('the warning is logged', () => remedy.test(node.output()));
-  const get = async (path: string): Promise<string> => (await fetch(nodes.url(0) + path)).text();
-  assert.match(await get('/v1/auth/status'), /"isUnprotected":true/);
-  // Existing probes may compare the body.
-  await eventually(
-    'the probe has no warning',
-    async () => (await get('/readyz')) === 'readyz ok\n',
-  );
+  const page = { host: 'page.example', origin: 'http://page.example' };
+  const range = { method: 'POST', headers: page, body: '{"key":"aw=="}' } as const;
+  assert.equal((await callHttp(`${nodes.url(0)}/v3/kv/range`, range)).status, 403);
+  // A proxy can pass a page's request on over HTTP/2.
+  const session = connect(nodes.url(0));
+  t.after(() => session.destroy());
+  const grpcStatus = async (headers: object): Promise<unknown> => {
+    const call = { ':method': 'POST', ':path': '/etcdserverpb.KV/Range', ':authority': page.host };
+    const stream = session.request({ ...call, 'content-type': 'application/grpc', ...headers });
+    const [response] = await once(stream.end(Buffer.alloc(5)).resume(), 'response');
+    return response['grpc-status'];
+  };
+  assert.equal(await grpcStatus({ origin: page.origin }), String(STATUS.permissionDenied));
+  assert.notEqual(await grpcStatus({}), String(STATUS.permissionDenied));
 });
 
 test('a node loads service account keys at SIGHUP, and audits at every log level', async (t) => {

@@ -15,7 +15,7 @@ import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
 import { type Meter, NO_METER, type RequestMetrics } from '../request-metrics.ts';
 import { errorResponse } from './http-errors.ts';
 import { checkWriteHeaders } from './input/ignored-restrictions.ts';
-import { type OwnNames, originRejection } from './input/origin-check.ts';
+import { type OriginCheck, type OwnNames, originCheck } from './input/origin-check.ts';
 import { parseInteger, Query } from './input/query.ts';
 import {
   type Headers,
@@ -69,9 +69,11 @@ interface RouteMeters {
 export class RouteRunner {
   readonly #options: RunnerOptions;
   readonly #meters = new Map<Route, RouteMeters>();
+  readonly #checkOrigin: OriginCheck;
 
   constructor(options: RunnerOptions) {
     this.#options = options;
+    this.#checkOrigin = originCheck(options, { hasAuth: options.access.isEnabled });
   }
 
   connectionOf(socket: ClientSocket): ClientConnection {
@@ -86,9 +88,7 @@ export class RouteRunner {
   /** Never rejects. */
   async run(route: Route, call: IncomingCall): Promise<RouteResponse> {
     const { clock, limits } = this.#options;
-    const rejection = route.allowsAnyOrigin
-      ? undefined
-      : originRejection(route, call.headers, this.#options);
+    const rejection = route.allowsAnyOrigin ? undefined : this.#checkOrigin(route, call.headers);
     if (rejection !== undefined) {
       return this.reject(route, new MatrixError('UNSUPPORTED', rejection), { status: 403 });
     }

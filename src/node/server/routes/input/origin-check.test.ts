@@ -107,10 +107,54 @@ test('a node on loopback accepts its own names, IP addresses, and names that can
   }
 });
 
-test('a node that listens beyond loopback accepts any host name', async () => {
+/** What a same-origin GET over plain HTTP carries. Some browsers let a page choose the values. */
+const BROWSERS: readonly Headers[] = [
+  { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64)' },
+  { 'user-agent': 'node', 'accept-language': '*' },
+  { 'accept-language': '' },
+  { 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': 'cors' },
+];
+
+test('a node without --auth serves browsers only under its own names, on any address', async () => {
+  for (const address of ['0.0.0.0', '127.0.0.1']) {
+    const names = { httpAdvertise: 'kv.example.com:8080', httpNames: ['proxy'] };
+    const server = await startTestServer({ host: address, ...names });
+    for (const host of ['other.example:8080', 'other', 'other.internal']) {
+      // `connection: close` keeps a request off the fast path.
+      for (const headers of BROWSERS.flatMap((one) => [one, { ...one, connection: 'close' }])) {
+        const { status, body } = await ask(server, 'GET /v1/kv/k', { ...headers, host });
+        assert.equal(status, 403, `${host} ${JSON.stringify(headers)}`);
+        assert.match(body, /--http-names/);
+      }
+      const page = { host, origin: `http://${host}` };
+      assert.equal((await ask(server, SET[0], page, SET[1])).status, 403, host);
+    }
+    assert.deepEqual(server.kv.calls, []);
+    for (const host of [
+      'localhost:1',
+      'a.localhost',
+      '10.0.0.7',
+      '[::1]',
+      'kv.example.com',
+      'proxy',
+    ]) {
+      const headers = { ...BROWSERS[0], host, origin: `http://${host}` };
+      assert.equal((await ask(server, SET[0], headers, SET[1])).status, 200, host);
+    }
+  }
+});
+
+test('a node that listens beyond loopback serves programs under any host name', async () => {
   const server = await startTestServer({ host: '0.0.0.0' });
-  const { status } = await ask(server, SET[0], { host: 'kv.prod.svc' }, SET[1]);
-  assert.equal(status, 200);
+  const programs: Headers[] = [
+    { 'user-agent': 'curl/8.5.0' },
+    { 'user-agent': 'node', 'accept-language': '*', 'sec-fetch-mode': 'cors' },
+    { 'user-agent': 'Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.4.0' },
+  ];
+  for (const headers of programs) {
+    const { status } = await ask(server, SET[0], { ...headers, host: 'kv.prod.svc' }, SET[1]);
+    assert.equal(status, 200, JSON.stringify(headers));
+  }
 });
 
 test('configured names admit proxies and pages that use them', async () => {

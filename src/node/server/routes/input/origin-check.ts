@@ -19,40 +19,75 @@ export interface OwnNames extends GivenNames {
   readonly host: string;
 }
 
+/** Returns the reason to reject a request, or undefined if it is allowed. */
+export type OriginCheck = (route: Route, headers: Headers) => string | undefined;
+
 /** Matches an IPv6 address, or an IPv4 address in any short form. No DNS name ends in a number. */
 const IS_ADDRESS = /^\[|(?:^|\.)\d+$/;
+const BROWSER_AGENT = /^Mozilla\/(?!.*PowerShell)/;
 
-/** Returns the reason to reject the request, or undefined if it is allowed. */
-export function originRejection(
-  { method }: Route,
-  headers: Headers,
+/** With `--auth`, a page under a foreign name has no credentials, and TLS rejects that name. */
+export function originCheck(
   own: OwnNames,
-): string | undefined {
-  const host = headerOf(headers, 'host') ?? '';
-  if (isLoopback(own.host.toLowerCase()) && !isOwnName(host, own)) {
-    const remedy = 'use localhost, or add the name to --http-names';
-    return `Host ${host} is not a name of this node: ${remedy}`;
-  }
-  if (!isCrossSite(headers, own)) return undefined;
-  // Following a link shows the response to the user, and the linking page cannot read it.
-  if (method === 'GET' && headerOf(headers, 'sec-fetch-mode') === 'navigate') return undefined;
-  return 'Cross-site requests are not allowed: add the name of the site to --http-names';
+  { hasAuth }: { readonly hasAuth: boolean },
+): OriginCheck {
+  const isLocal = isLoopback(own.host.toLowerCase());
+  return ({ method }, headers) => {
+    const host = headerOf(headers, 'host') ?? '';
+    const isForeign =
+      !hasAuth && isBrowser(headers)
+        ? !isOwnName(host, own)
+        : isLocal && !isOwnName(host, own) && !isPrivateName(host);
+    if (isForeign) return foreignHost(host);
+    if (!isCrossSite(headers, own)) return undefined;
+    // Following a link shows the response to the user, and the linking page cannot read it.
+    if (method === 'GET' && headerOf(headers, 'sec-fetch-mode') === 'navigate') return undefined;
+    return 'Cross-site requests are not allowed: add the name of the site to --http-names';
+  };
+}
+
+/** The check of a gRPC call without `--auth`. It is a POST, to which every browser adds Origin. */
+export function callRejection(headers: Headers, own: OwnNames): string | undefined {
+  if (headers['origin'] === undefined) return undefined;
+  const host = headerOf(headers, ':authority') ?? headerOf(headers, 'host') ?? '';
+  return isOwnName(host, own) ? undefined : foreignHost(host);
+}
+
+function foreignHost(host: string): string {
+  return `Host ${host} is not a name of this node: use localhost or an IP address, or add the name to --http-names`;
+}
+
+/**
+ * A same-origin GET over plain HTTP has neither Origin nor Sec-Fetch-Site, and a page can replace
+ * User-Agent. It can change Accept-Language too, but not remove it. Node's `fetch` also sends that,
+ * together with a lone Sec-Fetch-Mode, which a page cannot.
+ */
+function isBrowser(headers: Headers): boolean {
+  if (headers['origin'] !== undefined || headers['sec-fetch-site'] !== undefined) return true;
+  if (headers['accept-language'] !== undefined && headers['sec-fetch-mode'] === undefined)
+    return true;
+  return BROWSER_AGENT.test(headerOf(headers, 'user-agent') ?? '');
 }
 
 function isLoopback(host: string): boolean {
   return host === 'localhost' || host === '::1' || (isIPv4(host) && host.startsWith('127.'));
 }
 
-/**
- * True if the Host header cannot be the result of DNS rebinding. IP addresses involve no DNS. Only
- * the local machine or network resolves names without a dot, `.localhost`, and `.internal`, which
- * containers use to reach their host.
- */
-function isOwnName(host: string, { httpAdvertise = '', httpNames = [] }: OwnNames): boolean {
+/** True if the Host header cannot be the result of DNS rebinding. IP addresses involve no DNS. */
+function isOwnName(host: string, own: OwnNames): boolean {
+  const { httpAdvertise = '', httpNames = [] } = own;
   const name = withoutPort(host);
-  if (!name.includes('.') || IS_ADDRESS.test(name)) return true;
-  if (name.endsWith('.localhost') || name.endsWith('.internal')) return true;
-  return httpNames.includes(name) || name === withoutPort(httpAdvertise);
+  if (IS_ADDRESS.test(name) || name === 'localhost' || name.endsWith('.localhost')) return true;
+  return httpNames.includes(name) || name === withoutPort(httpAdvertise) || name === own.host;
+}
+
+/**
+ * Only the local machine or network resolves names without a dot, and `.internal`, which containers
+ * use to reach their host.
+ */
+function isPrivateName(host: string): boolean {
+  const name = withoutPort(host);
+  return !name.includes('.') || name.endsWith('.internal');
 }
 
 function withoutPort(host: string): string {
