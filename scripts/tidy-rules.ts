@@ -298,6 +298,7 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/core/storage/buffer-garbage.ts',
     'lib/telemetry/metric-table.ts',
     'lib/telemetry/metric-values.ts',
+    'lib/telemetry/private-files.ts',
     'lib/telemetry/program-observer.ts',
     'lib/telemetry/signals.ts',
     'lib/telemetry/standard-streams.ts',

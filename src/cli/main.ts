@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { styleText } from 'node:util';
 import { parseObject, stringIn } from '../lib/kernel/json-reader.ts';
 import { SystemRandom } from '../lib/kernel/random.ts';
+import { makeNewFilesPrivate } from '../lib/telemetry/private-files.ts';
 import { ignoreStraySignals } from '../lib/telemetry/signals.ts';
 import { collectBuffersWithHeap } from '../node/core/storage/buffer-garbage.ts';
 import { ProcessOutput } from './output/process-output.ts';
@@ -40,6 +41,7 @@ process.exitCode = await runProgram(process.argv.slice(2), {
   random: new SystemRandom(),
   version: stringIn(manifest, 'version'),
   areTextAsTyped: () => areTextAsTyped(process.env),
+  makeNewFilesPrivate,
 });
 // A pending connection to an unreachable host would keep the process alive for two minutes.
 setTimeout(() => process.exit(), EXIT_DELAY_MS).unref();

@@ -55,10 +55,14 @@ the same address.
 
 ${EXIT_CODE_HELP}`;
 
+/** These commands write no file, and run a program of the user, which must keep its umask. */
+const RUN_PROGRAMS: readonly string[] = ['lock', 'watch'];
+
 export interface ProgramOptions extends CommandContext {
   readonly version: string;
   /** Whether a U+FFFD in the arguments was typed by the user, rather than substituted by Node. */
   readonly areTextAsTyped?: () => boolean;
+  readonly makeNewFilesPrivate?: () => void;
 }
 
 /** `argv` excludes the program name. Never throws and never exits the process. */
@@ -68,6 +72,9 @@ export async function runProgram(
 ): Promise<number> {
   const program = createProgram(argv, options);
   program.hook('preAction', () => requireText(argv, options.areTextAsTyped ?? (() => false)));
+  program.hook('preAction', (_, command) => {
+    if (!RUN_PROGRAMS.includes(command.name())) options.makeNewFilesPrivate?.();
+  });
   const report = (error: CliError): ExitCode => {
     const isJson = program.opts<{ output?: string }>().output === 'json';
     options.terminal.note(describeFailure(error, isJson));

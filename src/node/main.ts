@@ -7,6 +7,7 @@
 import { SystemClock } from '../lib/kernel/clock.ts';
 import { NODE_EXIT_CODES, nodeExitCodeOf } from '../lib/kernel/cluster/node-exit-codes.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
+import { makeNewFilesPrivate } from '../lib/telemetry/private-files.ts';
 import { ignoreStraySignals, STOP_SIGNALS } from '../lib/telemetry/signals.ts';
 import { openStandardStreams } from '../lib/telemetry/standard-streams.ts';
 
@@ -59,6 +60,7 @@ function readMemoryBytesMax(): number | undefined {
 }
 
 ignoreStraySignals();
+makeNewFilesPrivate();
 for (const signal of STOP_SIGNALS) process.on(signal, onStopSignal);
 process.on('uncaughtException', (error) => die(error));
 process.on('unhandledRejection', (error) => die(error));

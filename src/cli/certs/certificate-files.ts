@@ -2,7 +2,7 @@
 
 import { open, rename, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { reasonOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
+import { ignoring, reasonOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
 import { readPem } from '../../lib/tls/directory.ts';
 import { certificateError, certificatesIn } from '../../lib/tls/pem.ts';
 import { CliError, usageError } from '../exit-codes.ts';
@@ -64,6 +64,8 @@ export async function writePems(
       // A leftover file would keep its own mode.
       await rm(temporary, { force: true });
       await using file = await open(temporary, 'wx', mode);
+      // A certificate is public, although the umask is not. Some file systems have fixed modes.
+      await file.chmod(mode).catch(ignoring('EPERM', 'ENOTSUP'));
       await file.writeFile(pem);
       await file.sync();
     }

@@ -17,6 +17,7 @@ import { BallastFile } from '../integrity/disk/ballast-file.ts';
 import { diskSpaceOf, shareOf } from '../integrity/disk/disk-space.ts';
 import { freeSpaceToOpen } from '../integrity/disk/disk-watch.ts';
 import { describeEphemeralStorage } from '../integrity/disk/persistent-volume.ts';
+import { closeToOthers } from '../integrity/disk/private-directory.ts';
 
 export interface DataDirectory {
   readonly engine: Engine;
@@ -67,6 +68,7 @@ export async function checkVolume({ dataDirectory, requiresVolume }: Config): Pr
 async function makeDirectory(path: string): Promise<void> {
   try {
     await mkdir(path, { recursive: true });
+    for (const directory of [join(path, 'db'), path]) await closeToOthers(directory);
   } catch (error) {
     throw new MatrixError('UNAVAILABLE', `Cannot use data directory ${path}: ${messageOf(error)}`);
   }
