@@ -132,7 +132,10 @@ export class NodeHealth {
       return isUnready ? { name, problem: text } : { name, problem: '', warning: text };
     }
     if (this.#member === 'waiting') {
-      return { name, problem: 'waiting for a majority of the Prophet members' };
+      return {
+        name,
+        problem: "waiting for Prophet's leader, or in a new cluster for all of --initial-prophet",
+      };
     }
     if (this.#member !== 'voter') {
       const text = NOT_VOTING[this.#member];

@@ -84,8 +84,13 @@ test('founders that never joined block no change, and can still join later', asy
   const names = ['n1', 'n2', 'n3', 'n4', 'n5'];
   const prophetMembers = names.map((name) => ({ name, address: name }));
   const roles = { isProphet: true, isData: true };
-  const cluster = await NodeCluster.open(5, { configOf: () => ({ roles, prophetMembers }) });
   const isLate = (name: string): boolean => name === 'n4' || name === 'n5';
+  const cluster = await NodeCluster.open(5, {
+    configOf: (name) => ({ roles, prophetMembers, isJoining: isLate(name) }),
+  });
+  const votes = (name: string): boolean =>
+    cluster.member(name).node.storage.store.replica(PROPHET_SHARD) !== undefined;
+  await cluster.until(() => names.slice(0, 3).every(votes), 'a majority votes');
   cluster.isCut = ({ from, to }) => isLate(from) || isLate(to);
   await cluster.run(10_000);
   await change(cluster, { action: 'remove', name: 'n5', isForced: true });

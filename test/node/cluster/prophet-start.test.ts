@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NO_FACTS } from '../../../src/lib/kernel/cluster/membership.ts';
 import { DiskFaultError } from '../../../src/lib/kernel/cluster/node-exit-codes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { NO_ID } from '../../../src/lib/kernel/ids.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import type {
   PeerRequestInit,
   PeerResponse,
 } from '../../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import { MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import {
   claimMember,
   type ProphetStartOptions,
@@ -15,6 +18,7 @@ import {
 import { AddressBook } from '../../../src/node/prophet/client/address-book.ts';
 import { Scheduler } from '../../sim/world/scheduler.ts';
 import { SimulatedClock } from '../../sim/world/simulated-clock.ts';
+import { NodeCluster } from './node-cluster.ts';
 
 type History = 'none' | 'some' | 'away';
 
@@ -53,7 +57,11 @@ class Start {
         },
       },
       name: 'a',
-      identity: { nonce: Buffer.alloc(16, 1), start: { incarnation: 1, earlier: [] } },
+      identity: {
+        nonce: Buffer.alloc(16, 1),
+        start: { incarnation: 1, earlier: [] },
+        facts: NO_FACTS,
+      },
       isStopped: () => false,
     };
   }
@@ -93,19 +101,38 @@ class Start {
   }
 }
 
-test('a member with an empty disk votes once a majority has no history', async () => {
-  assert.equal(
-    await new Start({ b: 'none', c: 'away', leader: undefined }).run(waitUntilMayVote),
-    'votes',
-  );
-});
-
-test('a member with an empty disk waits while it is alone', async () => {
-  const start = new Start({ b: 'away', c: 'away', leader: undefined });
+test('a founder with an empty disk waits until all founders have shown that they are new', async () => {
+  const start = new Start({ b: 'none', c: 'away', leader: undefined });
   assert.equal(await start.run(waitUntilMayVote), 'waiting');
-  start.others.b = 'none';
+  start.others.c = 'none';
   await start.scheduler.run({ untilMs: start.scheduler.now() + 3000 });
   assert.equal(start.result, 'votes');
+});
+
+test('founders that lose their disks form no second cluster while a survivor is known or down', async () => {
+  const cases = [
+    { lost: ['n1', 'n2'], down: ['n3', 'n4'] },
+    { lost: ['n1', 'n2', 'n3'], down: [] },
+  ];
+  for (const { lost, down } of cases) {
+    const cluster = await NodeCluster.start(4);
+    await cluster.run(3000);
+    for (const name of [...lost, ...down]) cluster.kill(name);
+    for (const name of lost) {
+      await cluster.killAndRestart(name, new MemoryState());
+      await cluster.run(3000);
+    }
+    await cluster.run(10_000);
+    for (const name of lost) {
+      const { admin } = cluster.member(name).node;
+      assert.deepEqual(
+        [admin.health().isReady, admin.storeId],
+        [false, NO_ID],
+        `${name} of ${lost}`,
+      );
+    }
+    assert.deepEqual(cluster.failures, []);
+  }
 });
 
 test('a member with an empty disk must ask the leader if any other member has a history', async () => {
@@ -122,9 +149,9 @@ test('a member that has participated before never votes from an empty disk', asy
 });
 
 test('a member does not vote until enough others have recorded its disk', async () => {
-  const first = new Start({ b: 'none', c: 'away', leader: undefined });
+  const first = new Start({ b: 'none', c: 'none', leader: undefined });
   await first.run(waitUntilMayVote);
-  assert.deepEqual([...first.introducedTo], ['b']);
+  assert.deepEqual([...first.introducedTo], ['b', 'c']);
   // One of two could be the only one who remembers an earlier disk.
   const late = new Start({ b: 'some', c: 'away', leader: false });
   assert.equal(await late.run(waitUntilMayVote), 'waiting');

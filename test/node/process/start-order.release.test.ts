@@ -90,17 +90,13 @@ describe('start order', { timeout: 300_000 }, () => {
     assert.equal((await call(`${nodes.url(0)}/v1/kv/early`)).status, 404);
   });
 
-  test('two of three Prophet nodes and the data node are enough to serve', async () => {
+  test('two of three founders and the data node wait for the third', async () => {
     nodes = await PlainNodes.prepare({ nodes: 4 });
     for (const index of [3, 2, 1]) await nodes.start(index);
-    await nodes.untilReady([1, 2, 3], PATIENCE_MS);
-    const early = nodes;
-    await until({ what: 'the write', withinMs: PATIENCE_MS }, async () => {
-      const { status, body } = await call(`${early.url(3)}/v1/kv/k`, { method: 'PUT', body: 'v' });
-      return status === 201 || status === 200 ? '' : body;
-    });
+    await nodes.untilAlive(1, PATIENCE_MS);
+    await pause(APART_MS);
+    assert.match((await call(`${nodes.url(1)}/readyz`)).body, /all of --initial-prophet/);
     await nodes.start(0);
     await assertServes(nodes);
-    assert.equal((await call(`${nodes.url(0)}/v1/kv/k`)).body, 'v');
   });
 });

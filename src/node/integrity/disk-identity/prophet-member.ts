@@ -16,7 +16,6 @@ import {
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { ProphetGroup } from '../../core/store/prophet-group.ts';
 import { askRemoval, introduce } from './member-history.ts';
-import type { OwnIdentity } from './own-identity.ts';
 import {
   askLeader,
   type FounderOptions,
@@ -29,7 +28,6 @@ import {
 export type MemberState = 'waiting' | 'joining' | 'voter' | 'outside';
 
 export interface ProphetMemberOptions extends Omit<FounderOptions, 'onVotes'> {
-  readonly identity: Pick<OwnIdentity, 'nonce' | 'start' | 'facts'>;
   readonly group: ProphetGroup;
   /** What the local replica has applied. */
   readonly applied: () => ClusterFacts;

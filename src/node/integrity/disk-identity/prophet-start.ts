@@ -3,14 +3,15 @@
 // holds:
 //
 // - Prophet's leader confirms that no other disk has participated under this name.
-// - A majority of the members has no history and no member is known to have one, as on the first
-//   start of a cluster.
+// - Every founder reports that it has no history, and no other node has shown that the cluster
+//   exists, as on its first start. A founder that does not respond may hold the cluster's state.
 //
 // The other members record its disk before it votes. Once there is a leader, it claims its name for
 // that disk in Prophet's log (ADR 0008).
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../lib/kernel/clock.ts';
+import { FIRST_CLUSTER_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import type { Member } from '../../../lib/kernel/cluster/membership.ts';
 import { DiskFaultError } from '../../../lib/kernel/cluster/node-exit-codes.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../../../lib/kernel/ids.ts';
@@ -26,7 +27,7 @@ export interface ProphetStartOptions extends PeerAccess {
   readonly observer: Observer;
   readonly prophet: Pick<ProphetService, 'probeMember'>;
   readonly name: string;
-  readonly identity: Pick<OwnIdentity, 'nonce' | 'start'>;
+  readonly identity: Pick<OwnIdentity, 'nonce' | 'start' | 'facts'>;
   /** `--join`: the cluster exists, so this node never founds one. */
   readonly isJoining?: boolean | undefined;
   readonly isStopped: () => boolean;
@@ -99,9 +100,10 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
   for (let round = 0; !options.isStopped(); round += 1) {
     const histories = await askOthers(options);
     if (options.isStopped()) return;
-    const fresh = 1 + histories.filter((history) => history === 'none').length;
-    // One member that has seen an election proves that this is not a first start.
-    if (fresh >= majority && !histories.includes('some') && options.isJoining !== true) {
+    // Only a leader raises the cluster version, which every node sends in its handshakes.
+    const exists =
+      histories.includes('some') || options.identity.facts.clusterVersion > FIRST_CLUSTER_VERSION;
+    if (!exists && !histories.includes('unknown') && options.isJoining !== true) {
       if (await isRememberedBy(majority - 1, options)) return;
     } else {
       const hasTakenPart = await askLeader(options);
@@ -110,7 +112,13 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
       if (hasTakenPart === false && (await isRememberedBy(others - majority + 2, options))) return;
     }
     if (round % ROUNDS_PER_LINE === 0) {
-      observer.log.info({ fresh, majority }, 'Waiting for other Prophet members');
+      const unreachable = othersOf(options)
+        .filter((_, at) => histories[at] === 'unknown')
+        .map(({ name }) => name);
+      observer.log.info(
+        { unreachable, clusterExists: exists },
+        'Waiting for other Prophet members',
+      );
     }
     await sleep(clock, RETRY_MS);
   }

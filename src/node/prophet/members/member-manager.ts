@@ -169,9 +169,9 @@ export class MemberManager {
   }
 
   /**
-   * Requires `--join` before the members diverge from the founders, because a majority of the
-   * founders with empty disks bootstraps a new cluster. While the founders are the members, this
-   * can happen only after a loss of quorum. Afterwards it can happen next to a healthy cluster.
+   * Requires `--join` before the members diverge from the founders, because the founders bootstrap
+   * a new cluster if all have empty disks. While the founders are the members, this can happen only
+   * after the loss of Prophet. Afterwards it can happen next to a healthy cluster.
    */
   #checkJoining({ members }: GroupView, { isForced }: ChangeMemberRequest): void {
     const { local, machine } = this.#options;
