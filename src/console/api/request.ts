@@ -50,7 +50,7 @@ export async function send(path: string, call: Call, signal: AbortSignal): Promi
       headers: {
         'content-type': 'application/json',
         'x-timeout-ms': String(timeoutMs),
-        ...(keyspace && { 'matrixkv-keyspace': keyspace, 'matrixkv-keyspace-strict': 'true' }),
+        ...(keyspace && { 'matrixkv-keyspace': keyspace }),
         ...(IS_ENCRYPTED && token !== undefined && { authorization: `Bearer ${token}` }),
       },
       body: body === undefined ? null : JSON.stringify(body),

@@ -110,11 +110,15 @@ export class Credential {
     return caller.type === 'caller' && caller.grants.permissions.length > 0;
   }
 
-  /** The caller's keyspace, if its grants name exactly one. Has no side effects. */
-  get onlyKeyspace(): string | undefined {
-    if (this.#claim.type === 'unchecked') return undefined;
-    const caller = this.#current(this.#claim);
-    return caller.type === 'caller' ? caller.grants.onlyKeyspace : undefined;
+  /**
+   * The keyspaces that the caller's permissions name, even if it has expired. The array stays the
+   * same until the policy changes. Has no side effects.
+   */
+  get keyspaces(): readonly string[] | undefined {
+    const claim = this.#claim;
+    if (claim.type === 'unchecked' || claim.type === 'denial') return undefined;
+    const caller = this.#lookUp(claim);
+    return caller.type === 'caller' ? caller.grants.keyspaces : undefined;
   }
 
   /** Whether `authorize` would succeed now. It has no side effects. */

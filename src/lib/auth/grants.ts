@@ -17,6 +17,8 @@ export type KeyAccess = 'read' | 'write';
 
 export class Grants {
   readonly permissions: readonly Permission[];
+  /** The keyspaces that the permissions name. */
+  readonly keyspaces: readonly string[];
   readonly #types: ReadonlySet<Requirement | Permission['type']>;
   readonly #keyspaces: ReadonlySet<string>;
   readonly #ranges: Readonly<Record<KeyAccess | 'any', RangeList<KeyRange>>>;
@@ -30,6 +32,7 @@ export class Grants {
     this.#keyspaces = new Set(
       permissions.flatMap((one) => (one.type === 'keyspace' ? [one.name] : [])),
     );
+    this.keyspaces = [...this.#keyspaces];
     this.#ranges = {
       read: rangesOf(permissions.filter(({ type }) => type === 'read')),
       write: rangesOf(permissions.filter(({ type }) => type === 'write')),
@@ -39,10 +42,6 @@ export class Grants {
 
   satisfies(requirement: Requirement): boolean {
     return this.#types.has(requirement);
-  }
-
-  get onlyKeyspace(): string | undefined {
-    return this.#keyspaces.size === 1 ? this.#keyspaces.values().next().value : undefined;
   }
 
   coversKeyspace(name: string): boolean {

@@ -23,6 +23,8 @@ export interface ServerOptions {
   readonly fallback?: Handler;
 }
 
+type Handlers = ReadonlyMap<string, Handler>;
+
 const TIMEOUT = /^\d{1,8}[HMSmun]$/;
 const UNIT_MS: Readonly<Record<string, number>> = {
   H: 3_600_000,
@@ -39,6 +41,7 @@ export class GrpcServer {
   readonly #options: ServerOptions;
   readonly #ports: CallPorts;
   readonly #handlers = new Map<string, Handler>();
+  readonly #subsets = new WeakMap<ReadonlySet<string>, Handlers>();
   readonly #connections = new Set<Connection>();
   readonly #listeners: ((connection: Connection) => void)[] = [];
   #screen: Screen | undefined;
@@ -67,11 +70,16 @@ export class GrpcServer {
     this.#listeners.push(listener);
   }
 
-  accept(socket: Socket): void {
+  /** With `services`, the connection finds the methods of all others missing. */
+  accept(socket: Socket, services?: ReadonlySet<string>): void {
     if (this.#isClosed) socket.destroy();
     if (socket.destroyed) return;
     const { clock, anonymous } = this.#options;
-    const connection = new Connection(socket, { clock, onStream: this.#onStream });
+    const handlers = services === undefined ? this.#handlers : this.#handlersOf(services);
+    const connection = new Connection(socket, {
+      clock,
+      onStream: (stream, own) => this.#onStream(stream, own, handlers),
+    });
     this.#connections.add(connection);
     socket.once('close', () => this.#connections.delete(connection));
     for (const listener of this.#listeners) listener(connection);
@@ -90,7 +98,7 @@ export class GrpcServer {
       Array.from(streams, ({ listener }) => listener),
     );
     const calls = listeners.filter((listener) => listener instanceof Call);
-    const own = calls.filter(({ path }) => services.has(path.split('/')[1] ?? ''));
+    const own = calls.filter(({ path }) => services.has(serviceOf(path)));
     await Promise.all(own.map(({ closed }) => closed));
   }
 
@@ -104,7 +112,15 @@ export class GrpcServer {
     await closed;
   }
 
-  readonly #onStream = (stream: Stream, connection: Connection): void => {
+  #handlersOf(services: ReadonlySet<string>): Handlers {
+    const handlers =
+      this.#subsets.get(services) ??
+      new Map([...this.#handlers].filter(([path]) => services.has(serviceOf(path))));
+    this.#subsets.set(services, handlers);
+    return handlers;
+  }
+
+  #onStream(stream: Stream, connection: Connection, handlers: Handlers): void {
     const { headers, timeout } = stream.request;
     const call = new Call(stream, connection, this.#ports);
     // The limits for anonymous connections may have closed this one.
@@ -122,14 +138,18 @@ export class GrpcServer {
       call.end({ code: STATUS.internal, details: `Invalid grpc-timeout value "${timeout}"` });
     else {
       if (timeout !== undefined) call.setTimeout(timeoutMsOf(timeout));
-      (this.#handlers.get(call.path) ?? fallback ?? rejectUnknown)(call);
+      (handlers.get(call.path) ?? fallback ?? rejectUnknown)(call);
     }
-  };
+  }
 }
 
 export function rejectUnknown(call: Call): void {
   const details = `The server does not implement the method ${call.path}`;
   call.end({ code: STATUS.unimplemented, details });
+}
+
+function serviceOf(path: string): string {
+  return path.split('/')[1] ?? '';
 }
 
 function timeoutMsOf(timeout: string): number {

@@ -58,7 +58,7 @@ export const OPTIONS = {
     value: 'HOST:PORT[=KEYSPACE],...',
     default: '',
     isRepeatable: true,
-    help: 'additional client ports, such as 127.0.0.1:2379; with a keyspace, all etcd calls on the port use that keyspace; can be repeated',
+    help: 'additional client ports, such as 127.0.0.1:2379; with a keyspace, the port serves only its etcd API, health and metrics; can be repeated',
   },
   'create-default-keyspace': {
     default: 'false',

@@ -6,7 +6,7 @@ import type { HostPort } from '../../lib/kernel/quantity.ts';
 import { type OptionSource, reject } from './config-source.ts';
 
 export interface EtcdListener extends HostPort {
-  /** The keyspace of all etcd calls on this port. If absent, each call selects its own. */
+  /** The only keyspace that the port serves. If absent, it is like the client port. */
   readonly keyspace?: string;
 }
 

@@ -10,10 +10,10 @@ interface PaidRequest extends Caller {
 
 /** Selects the account that pays for a request. Only a keyspace's users can charge it. */
 export function payerOf(own: Account, request: PaidRequest): Account {
-  const { route, credential, socket, headers } = request;
+  const { route, credential } = request;
   if (route.keyspaceOf === undefined)
     return credential.hasPermissions ? own.ofUser(credential.user) : own.anonymous;
-  const keyspace = route.keyspaceOf(socket, headers);
+  const keyspace = route.keyspaceOf(request);
   const isUser = keyspace !== undefined && credential.mayUseKeyspace(keyspace);
   return isUser ? own.of(keyspace) : own.anonymous;
 }

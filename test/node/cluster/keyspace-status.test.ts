@@ -80,10 +80,23 @@ test('MemberList has every address that selects the keyspace, and no other', asy
   // No call has made n1 ask for the ports of n2 yet.
   cluster.kill('n2');
   assert.deepEqual(await urls({ origin: 'http://10.0.0.1:2379' }), bound);
-  // A bound port overrides the header, which would select another keyspace at a client port.
-  assert.deepEqual(await urls({ origin: 'http://10.0.0.1:2379', keyspaceHeader: 'other' }), bound);
   const forwarded = 'http://proxy:80';
   assert.deepEqual(await urls({ origin: forwarded }), [...bound, forwarded]);
+});
+
+test('a node without replicas learns which host names count, and then needs no quorum', async () => {
+  const { cluster, create } = await startKeyspaces();
+  for (const name of ['k', 'other']) await create(name);
+  const { hosts } = cluster.member('n4').node.etcd;
+  const check = (rival: string) =>
+    cluster.settle(hosts.check({ keyspace: 'k', identity: undefined, rival }));
+  await assert.rejects(check('other'), { code: 'INVALID_ARGUMENT' });
+  for (const name of ['later', 'balancer']) await check(name);
+  await create('later');
+  await cluster.run(3000);
+  await assert.rejects(check('later'), { code: 'INVALID_ARGUMENT' });
+  cluster.isCut = () => true;
+  await check('balancer');
 });
 
 test('without a quorum, a node says so, whether it has a replica or not', async () => {

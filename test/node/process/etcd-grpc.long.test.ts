@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
-import { request } from 'node:https';
+import { Agent, request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, test } from 'node:test';
@@ -41,6 +41,7 @@ const SERVICES: readonly Service[] = [KV, Watch, Lease, Cluster, Auth, Lock];
 const { put, range, rangeStream } = KV.methods;
 const TOO_LARGE = { code: status.INVALID_ARGUMENT, details: 'etcdserver: request is too large' };
 const DENIED = { code: status.PERMISSION_DENIED, details: 'etcdserver: permission denied' };
+const { INVALID_ARGUMENT } = status;
 const BAD_TOKEN = { code: status.UNAUTHENTICATED, details: 'etcdserver: invalid auth token' };
 
 const directory = await makeDirectory();
@@ -193,7 +194,7 @@ async function untilIdle(): Promise<void> {
   });
 }
 
-test('the port, the metadata or the host name selects the keyspace', async () => {
+test('the port or the metadata selects the keyspace', async () => {
   await asAdmin.call(put, pair('who', 'default'));
   await asAlice.call(put, pair('who', 'a'));
   await dial({ port: boundPort, headers: bob }).call(put, pair('who', 'b'));
@@ -201,22 +202,9 @@ test('the port, the metadata or the host name selects the keyspace', async () =>
   const headers = { 'matrixkv-keyspace': 'a' };
   assert.deepEqual(await who({ port: openPort }), ['default']);
   assert.deepEqual(await who({ port: openPort, headers }), ['a']);
-  assert.deepEqual(await who({ port: boundPort, headers }), ['b']);
+  assert.deepEqual(await who({ port: boundPort }), ['b']);
   assert.equal((await https('/readyz', { port: boundPort })).status, 200);
   assert.equal(await metric('requests_total', { protocol: 'grpc', operation: 'put' }), 3);
-
-  const servername = 'localhost';
-  const session = connect(`https://127.0.0.1:${openPort}`, { ...admin, servername });
-  const named = session.request({
-    ':method': 'POST',
-    ':path': pathOf(range),
-    ':authority': 'b-etcd.example.svc:2379',
-    'content-type': 'application/grpc',
-  });
-  named.end(framed(range.request.encode({ key: utf8('who') })));
-  const response = range.response.decode(Buffer.concat(await named.toArray()).subarray(5));
-  session.close();
-  assert.equal(Buffer.from(response.kvs[0]?.value ?? []).toString(), 'b');
 });
 
 test('a tenant can use only its own keyspace, with a token in either header', async () => {
@@ -226,7 +214,7 @@ test('a tenant can use only its own keyspace, with a token in either header', as
   for (const [client, expected] of [
     [dial({ headers: { ...alice, ...bob } }), DENIED],
     [dial({ headers: { ...bob, 'matrixkv-keyspace': 'default' } }), DENIED],
-    [dial({ port: boundPort, headers: alice }), DENIED],
+    [dial({ port: boundPort, headers: { token: alice.token } }), DENIED],
     [dial({ headers: { ...alice, token: `${alice.token}x` } }), BAD_TOKEN],
     [dial({}), BAD_TOKEN],
   ] as const) {
@@ -313,6 +301,128 @@ test('credentials that reach one keyspace select it', async () => {
   assert.deepEqual(await dial({ headers: bob }).get('who'), ['b']);
   const files = await authority.issue('matrixkv://process-test/user/alice');
   assert.deepEqual(await dial({ files }).get('who'), ['a']);
+});
+
+/** Reads `who` over gRPC and as JSON, on connections that stay open. An error gives its code. */
+function reader(port: number, files: object = {}) {
+  const tls = { ...files, ca: authority.cert, servername: 'localhost' };
+  const agent = new Agent({ keepAlive: true });
+  let session: ClientHttp2Session | undefined;
+  after(() => [agent, session].map((one) => one?.destroy()));
+  const overGrpc = async (host: string, headers: HeaderInit): Promise<string | number> => {
+    if (session?.closed !== false) session = connect(`https://127.0.0.1:${port}`, tls);
+    const call = { ':method': 'POST', ':path': pathOf(range), 'content-type': 'application/grpc' };
+    const stream = session.request({ ...call, ':authority': host, ...headers });
+    stream.end(framed(range.request.encode({ key: utf8('who') })));
+    const [[head], body] = await Promise.all([once(stream, 'response'), stream.toArray()]);
+    if (head['grpc-status'] !== undefined) return Number(head['grpc-status']);
+    const { kvs } = range.response.decode(Buffer.concat(body).subarray(5));
+    return Buffer.from(kvs[0]?.value ?? []).toString();
+  };
+  const asJson = async (host: string, headers: HeaderInit): Promise<string | number> => {
+    const target = { host: '127.0.0.1', port, path: '/v3/kv/range', method: 'POST', agent };
+    const sent = request({ ...tls, ...target, headers: { host, ...headers } });
+    const [response] = await once(sent.end(JSON.stringify({ key: btoa('who') })), 'response');
+    const { code, kvs } = JSON.parse(await text(response));
+    return code ?? atob(kvs?.[0].value ?? '');
+  };
+  return (host = 'localhost', headers: HeaderInit = {}) =>
+    Promise.all([overGrpc(host, headers), asJson(host, headers)]);
+}
+
+test('the port, the header, the host name and the credentials must agree', async () => {
+  const trusting = async (name: string, commonName: string) => {
+    const own = await TestAuthority.create(commonName);
+    const body = JSON.stringify({ authEnabled: true, clientAuthorities: own.cert });
+    assert.equal((await https(`/v1/keyspaces/${name}/configure`, { body })).status, 200);
+    return await own.issue('', { commonName: 'root', uris: [], hosts: [] });
+  };
+  const [ofCorp, ofB] = [await trusting('a', 'corp-etcd'), await trusting('b', 'b-etcd')];
+  const root = { name: 'root', password: 'toor' };
+  await dial({ port: boundPort, isAdmin: true }).call(Auth.methods.userChangePassword, root);
+  const { token } = await dial({ port: boundPort }).call(Auth.methods.authenticate, root);
+  await mkv('user', 'add', 'both', '--keyspace', 'a', '--keyspace', 'b');
+  const both = await authority.issue('matrixkv://process-test/user/both');
+  const login = { name: 'matrixkv-keyspace', password: 'a' };
+  const selector = (await dial({ files: both }).call(Auth.methods.authenticate, login)).token;
+  const all = ['a', 'b', 'default'];
+  const callers = [
+    { files: admin, reaches: all, fallback: 'default' },
+    { files: admin, token: selector, reaches: all, names: 'a' },
+    { token: alice.token, reaches: ['a'], names: 'a' },
+    { token: bob.token, reaches: ['b'], names: 'b' },
+    { files: both, reaches: ['a', 'b'] },
+    { files: both, token: selector, reaches: ['a', 'b'], names: 'a' },
+    { token, reaches: ['b'], names: 'b' },
+    { files: ofB, reaches: ['b'], names: 'b' },
+    { files: ofCorp, reaches: ['a'] },
+    { reaches: [] },
+  ];
+  for (const [index, caller] of callers.entries()) {
+    for (const port of [undefined, 'b']) {
+      const read = reader(port === undefined ? clientPort : boundPort, caller.files);
+      for (const header of [undefined, 'a', 'b', 'absent']) {
+        for (const host of [undefined, 'a', 'b', 'balancer']) {
+          const names = new Set([port, header, caller.names].filter((one) => one !== undefined));
+          if (host !== undefined && (all.includes(host) || names.size === 0)) names.add(host);
+          const [only = caller.fallback ?? ''] = names;
+          const isServed = names.size <= 1 && caller.reaches.some((one) => one === only);
+          const results = await read(host && `${host}-etcd.kv.internal:2379`, {
+            ...(header && { 'matrixkv-keyspace': header }),
+            ...(caller.token && { token: caller.token }),
+          });
+          const row = JSON.stringify({ index, port, header, host, results });
+          for (const result of results) {
+            if (isServed) assert.equal(result, only, row);
+            // etcd's clients would retry UNAVAILABLE.
+            else assert.ok(typeof result === 'number' && result !== status.UNAVAILABLE, row);
+          }
+        }
+      }
+    }
+  }
+});
+
+test('no error tells a stranger whether a keyspace exists', async () => {
+  for (const read of [reader(clientPort), reader(boundPort)]) {
+    assert.deepEqual(await read('a-etcd'), await read('absent-etcd'));
+    for (const own of [{}, bob]) {
+      const naming = (name: string) => read(undefined, { ...own, 'matrixkv-keyspace': name });
+      assert.deepEqual(await naming('a'), await naming('absent'));
+    }
+  }
+});
+
+test('a change of permissions moves no running client to another keyspace', async () => {
+  const headers = { token: await addUser('dave', 'a') };
+  const [read, client] = [reader(clientPort), dial({ headers })];
+  const rejected = [INVALID_ARGUMENT, INVALID_ARGUMENT];
+  assert.deepEqual(await read(undefined, headers), ['a', 'a']);
+  const watch = await client.watch('moved');
+  await mkv('user', 'add', 'dave', '--keyspace', 'default');
+  assert.deepEqual(await read(undefined, headers), rejected);
+  const { details } = await client.begin(range, { key: utf8('who') }).ended;
+  assert.match(details, /several keyspaces.*matrixkv-keyspace/);
+  await asAdmin.call(put, pair('moved', 'default'));
+  await asAlice.call(put, pair('moved', 'a'));
+  await eventually('the event arrives', () => watch.responses.length > 1);
+  assert.equal(Buffer.from(watch.responses[1]?.events[0]?.kv?.value ?? []).toString(), 'a');
+  watch.stream.cancel();
+  await mkv('user', 'revoke', 'dave', '--keyspace', 'a');
+  assert.deepEqual(await read(undefined, headers), rejected);
+  assert.deepEqual(await reader(clientPort)(undefined, headers), ['default', 'default']);
+});
+
+test('creating or deleting the keyspace of a host name moves no client', async () => {
+  const [read, host] = [reader(clientPort), 'later-etcd'];
+  const rejected = [DENIED.code, DENIED.code];
+  assert.deepEqual(await read(host, bob), ['b', 'b']);
+  await mkv('keyspace', 'create', 'later');
+  assert.deepEqual(await read(host, bob), rejected);
+  await mkv('keyspace', 'delete', 'later', '--yes');
+  // These may be the credentials of a client of `later` that has just lost its permission for it.
+  assert.deepEqual(await reader(clientPort)(host, bob), rejected);
+  assert.deepEqual(await read(host, { ...bob, 'matrixkv-keyspace': 'b' }), ['b', 'b']);
 });
 
 /** A keyspace with its own authority, whose name selects it, and with authentication enabled. */
@@ -404,7 +514,8 @@ test("a keyspace's root has no rights on anything else", async () => {
     await dial({ files, headers: own }).call(Auth.methods.userList, {});
     for (const name of ['a', 'default', 'absent']) {
       const client = dial({ files, headers: { ...own, 'matrixkv-keyspace': name } });
-      assert.deepEqual(await client.begin(range, { key: utf8('who') }).ended, BAD_TOKEN);
+      const { code } = await client.begin(range, { key: utf8('who') }).ended;
+      assert.equal(code, 'authorization' in own ? INVALID_ARGUMENT : BAD_TOKEN.code);
     }
     for (const path of ['/v1/kv/who', '/v1/stores', '/v1/keyspaces/apart/users']) {
       const target = { host: '127.0.0.1', port: clientPort, path, agent: false };
@@ -493,12 +604,12 @@ test('an API token over plain text is rejected, even without --auth', () => {
   assert.equal(open({}).requiresLeader, false);
 });
 
-test("the ports of --etcd-listen add etcd's metrics to those of the node", async () => {
+test("the ports of --etcd-listen have etcd's metrics, and a bound one has no others", async () => {
   for (const port of [openPort, boundPort]) {
     await dial({ port, isAdmin: true }).begin(put, {}).ended;
     const { body } = await https('/metrics', { port });
     assert.match(body, /^etcd_server_has_leader 1$/m);
-    assert.match(body, /^matrixkv_node_ready 1$/m);
+    assert.equal(/^matrixkv_/m.test(body), port === openPort);
   }
   assert.doesNotMatch((await https('/metrics')).body, /^etcd_/m);
 });

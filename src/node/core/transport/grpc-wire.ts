@@ -86,9 +86,9 @@ export class GrpcWire implements Wire {
   }
 
   /** Serves a connection from the client port. */
-  accept(connection: Socket): void {
+  accept(connection: Socket, services?: ReadonlySet<string>): void {
     if (this.#server === undefined) connection.destroy();
-    else this.#server.accept(connection);
+    else this.#server.accept(connection, services);
   }
 
   openExchange(

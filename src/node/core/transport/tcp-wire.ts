@@ -102,6 +102,19 @@ export class TcpWire implements Wire {
     else this.#serve(connection, this.#forUsers);
   }
 
+  /** Like `accept`, for a port that serves only these gRPC services, and no native stream. */
+  acceptOnly(
+    connection: Socket,
+    protocol: Protocol,
+    { services, reason }: { readonly services: ReadonlySet<string>; readonly reason: string },
+  ): void {
+    const error = new MatrixError('UNSUPPORTED', `Cannot open the stream: ${reason}`);
+    const reject = (frames: FrameSocket): void => rejectStream(frames, error);
+    if (protocol !== 'frames') this.#grpc.accept(connection, services);
+    else if (this.#isClosed) connection.destroy();
+    else this.#serve(connection, new Map([...this.#forUsers.keys()].map((path) => [path, reject])));
+  }
+
   openExchange(
     target: { readonly address: string },
     events: LinkEvents<ExchangeResponse>,

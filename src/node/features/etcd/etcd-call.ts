@@ -15,14 +15,21 @@ export interface EtcdCall {
   readonly origin: string;
   /** The keyspace that the client's header names, which it would send to other nodes too. */
   readonly keyspaceHeader?: string | undefined;
-  /** The port serves no other keyspace. */
-  readonly isBound?: boolean;
+  /** Another keyspace, which the host name names if `HostNames` finds that it counts. */
+  readonly rival?: string | undefined;
+  /**
+   * Set for a login, whose `keyspace` is provisional. Selects the keyspace together with the one
+   * that the login names, or throws INVALID_ARGUMENT.
+   */
+  readonly select?: ((login: string | undefined) => string) | undefined;
   /** Aborted when the client goes away, when its deadline passes, and at shutdown. */
   readonly signal: AbortSignal;
   /** The client has sent `hasleader: true`, and prefers an error to waiting for a leader. */
   readonly requiresLeader: boolean;
   /** Throws a MatrixError unless the caller may use the keyspace now. Streams call it often. */
   authorize(): void;
+  /** Like `authorize`, for `rival`. Set only if the credentials alone contradict the host name. */
+  readonly authorizeRival?: (() => void) | undefined;
   /** The caller whose permissions the keyspace checks. Undefined for an admin certificate. */
   readonly identity: Identity | undefined;
   /** Rejects with a MatrixError unless the token is valid. Undefined without `--auth`. */

@@ -22,6 +22,7 @@ import { CatalogLink } from './catalog/catalog-link.ts';
 import { VacantShards } from './catalog/vacant-shards.ts';
 import type { AuthCopies, AuthCopiesOptions } from './client/auth-copies.ts';
 import { EtcdPorts, type EtcdPortsOptions } from './client/etcd-ports.ts';
+import { HostNames } from './client/host-names.ts';
 import { KeyReads } from './client/key-reads.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
 import { KeyspaceChanges, type KeyspaceChangesOptions } from './client/keyspace-changes.ts';
@@ -65,6 +66,7 @@ export interface InstalledEtcd {
   readonly changes: ChangeService;
   readonly leaders: LeaderMonitor;
   readonly auth: AuthCopies;
+  readonly hosts: HostNames;
   readonly ports: EtcdPorts;
   readonly catalog: Pick<CatalogLink, 'createReplica' | 'leaseLeftMs'>;
   skipLostRevisions(limit: WaitLimit): Promise<void>;
@@ -123,14 +125,16 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const plain = etcdMethods({ ...options, router, keys, feeds, thread, leaders, ports });
   const parts = { clock, keyspaces, leaders };
   const methods = options.createsDefault ? creatingDefault(plain, parts) : plain;
+  const hosts = new HostNames({ clock, auth: router.auth, shards, leaders });
   return {
     methods: requiringLeader(methods, parts).map((one) =>
-      countRequests(extendingLogin(one, clock), usage),
+      hosts.guard(countRequests(extendingLogin(one, clock), usage)),
     ),
     keyspaces,
     changes: new KeyspaceChanges(router, options),
     leaders,
     auth: router.auth,
+    hosts,
     ports,
     catalog,
     skipLostRevisions: (limit) => keyspaces.skipLostRevisions(limit),

@@ -25,7 +25,7 @@ export interface FastPathHost {
   /** True once the server shuts down. Every response is then the last of its connection. */
   readonly isClosing: boolean;
   /** Returns undefined if the request needs `RouteMatcher.find`. */
-  routeOf(request: FastPathRequest): Route | undefined;
+  routeOf(request: FastPathRequest, socket: Socket): Route | undefined;
   /** The last header lines of a response. */
   connectionLines(isLast: boolean): string;
   handToNodeServer(connection: FastPathConnection, socket: Socket): void;
@@ -169,7 +169,7 @@ export class FastPathConnection {
   #begin(chunk: Buffer): Incoming | Promise<void> | undefined {
     const request = readFastPathRequest(chunk, this.#lastHeaders);
     if (request === undefined) return undefined;
-    const route = this.#service.routeOf(request);
+    const route = this.#service.routeOf(request, this.#socket);
     if (route === undefined || request.bodyBytes > route.bodyBytesMax) return undefined;
     const [own, socket, { headers }] = [this.#account, this.#socket, request];
     const client = this.#service.runner.connectionOf(socket);

@@ -16,7 +16,7 @@ import { type ClosesIdle, IDLE_MS } from './idle-connections.ts';
 export interface FastPathOptions {
   readonly server: Server;
   readonly clock: Clock;
-  readonly matcher: RouteMatcher;
+  readonly matcherOf: (socket: Socket) => RouteMatcher;
   readonly runner: RouteRunner;
   readonly accountOf: (socket: Socket) => Account;
 }
@@ -31,7 +31,7 @@ export class FastPath implements FastPathHost, ClosesIdle {
   readonly #server: Server;
   /** The `connection` listeners of Node's server. */
   readonly #listeners: ReturnType<Server['listeners']>;
-  readonly #matcher: RouteMatcher;
+  readonly #matcherOf: FastPathOptions['matcherOf'];
   readonly #connections = new Set<FastPathConnection>();
   /** Includes the sockets that were handed to Node's server. */
   readonly #sockets = new Set<Socket>();
@@ -41,12 +41,12 @@ export class FastPath implements FastPathHost, ClosesIdle {
   #date = '';
 
   /** Takes over the server's new connections. */
-  constructor({ server, clock, matcher, runner, accountOf }: FastPathOptions) {
+  constructor({ server, clock, matcherOf, runner, accountOf }: FastPathOptions) {
     this.clock = clock;
     this.runner = runner;
     this.accountOf = accountOf;
     this.#server = server;
-    this.#matcher = matcher;
+    this.#matcherOf = matcherOf;
     this.#listeners = server.listeners('connection');
     server.removeAllListeners('connection').on('connection', (socket) => this.#take(socket));
     this.#watch = every(clock, WATCH_INTERVAL_MS, () => this.#checkIdle());
@@ -88,8 +88,8 @@ export class FastPath implements FastPathHost, ClosesIdle {
     for (const connection of this.#connections) connection.destroy();
   }
 
-  routeOf({ method, url }: FastPathRequest): Route | undefined {
-    const route = this.#matcher.findExact(method, url);
+  routeOf({ method, url }: FastPathRequest, socket: Socket): Route | undefined {
+    const route = this.#matcherOf(socket).findExact(method, url);
     // Only Node's server admits watchers.
     return route?.kind === 'watch' ? undefined : route;
   }

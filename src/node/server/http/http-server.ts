@@ -10,7 +10,7 @@
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { createServer as createListener, type Server as Listener } from 'node:net';
+import { createServer as createListener, type Server as Listener, type Socket } from 'node:net';
 import type { AccessControl } from '../../../lib/auth/access-control.ts';
 import { messageOf, systemCodeOf } from '../../../lib/kernel/error-text.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
@@ -36,8 +36,10 @@ export interface HttpServerOptions extends RouteOptions {
   readonly host: string;
   /** 0 selects a free port. */
   readonly port: number;
-  /** Further addresses that serve the same APIs, each with its own limit on connections. */
+  /** Further addresses, each with its own limit on connections. */
   readonly extraAddresses?: readonly HostPort[];
+  /** The ports that serve only a part of the APIs. */
+  readonly restriction?: PortRestriction | undefined;
   readonly access: AccessControl;
   /** The node's memory budget. Without it, the server creates its own. */
   readonly admission?: Admission;
@@ -54,6 +56,14 @@ export interface HttpServerOptions extends RouteOptions {
   readonly extraRoutes?: readonly Route[];
   /** Counts all connections of the process. */
   readonly openConnections?: OpenConnections;
+}
+
+export interface PortRestriction {
+  covers(socket: Socket): boolean;
+  /** These replace all other routes. */
+  readonly routes: readonly Route[];
+  /** Tells a client why it gets nothing else. */
+  readonly reason: string;
 }
 
 export interface HttpServer {
@@ -95,12 +105,14 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   assertLimits(limits);
   const admission = options.admission ?? new Admission(limits, options);
   const requests = options.requests ?? new RequestMetrics(observer.metrics);
-  const { extraRoutes = [] } = options;
+  const { extraRoutes = [], restriction } = options;
   const routes = allRoutes({ ...options, kv: authorizedKv(options) }).filter(
     ({ method, path }) => !extraRoutes.some((one) => one.method === method && one.path === path),
   );
+  const matcher = new RouteMatcher([...routes, ...extraRoutes]);
+  const restricted = new RouteMatcher(restriction?.routes ?? [], restriction?.reason);
   const service = {
-    matcher: new RouteMatcher([...routes, ...extraRoutes]),
+    matcherOf: (socket: Socket) => (restriction?.covers(socket) === true ? restricted : matcher),
     runner: new RouteRunner({ ...options, requests }),
     accountOf: socketAccounts(admission),
   };

@@ -20,7 +20,7 @@ import { announcedBytes, readBody, skipBody } from './request-body.ts';
 import { abortAtHalfClose, sendStream } from './send-stream.ts';
 
 export interface RequestHandlerOptions {
-  readonly matcher: RouteMatcher;
+  readonly matcherOf: (socket: Socket) => RouteMatcher;
   readonly runner: RouteRunner;
   readonly admission: Admission;
   readonly accountOf: (socket: Socket) => Account;
@@ -62,9 +62,10 @@ export class RequestHandler {
   handle(exchange: Exchange): void {
     const { method = '', url = '/' } = exchange.request;
     const rawUrl = originForm(url);
+    const { socket, headers } = exchange.request;
     let match: RouteMatch | undefined;
     try {
-      match = this.#options.matcher.find(method, rawUrl);
+      match = this.#options.matcherOf(socket).find(method, rawUrl);
     } catch (error) {
       this.#send(exchange, errorResponse(MatrixError.from(error)));
       return;
@@ -73,7 +74,6 @@ export class RequestHandler {
       this.#handleNoRoute(exchange, rawUrl);
       return;
     }
-    const { socket, headers } = exchange.request;
     const credential =
       match.route.credentialOf?.(socket, headers) ??
       this.#options.runner.connectionOf(socket).credentialOf(headers.authorization);
@@ -95,7 +95,8 @@ export class RequestHandler {
     }
     const respond = (): void => {
       if (!request.complete && hasBody(request)) closeAfter(response);
-      this.#send(exchange, this.#options.matcher.noRouteResponse(request.method ?? '', rawUrl));
+      const matcher = this.#options.matcherOf(request.socket);
+      this.#send(exchange, matcher.noRouteResponse(request.method ?? '', rawUrl));
     };
     if (shouldReadBody(request)) skipBody(request, respond);
     else respond();

@@ -28,7 +28,7 @@ export interface HealthOptions {
   readonly givenOptions?: Readonly<Record<string, string>> | undefined;
 }
 
-export function healthRoutes({ admin, metricsText, givenOptions = {} }: HealthOptions): Route[] {
+export function kubernetesProbes(health: () => Health): Route[] {
   return [
     {
       ...PROBE,
@@ -36,7 +36,7 @@ export function healthRoutes({ admin, metricsText, givenOptions = {} }: HealthOp
       permission: 'none',
       allowsAnyOrigin: true,
       summary: 'Liveness probe: 200 or 503; ?verbose lists all checks',
-      handle: (request) => probe(request, { name: 'livez', field: 'isLive' }, admin.health()),
+      handle: (request) => probe(request, { name: 'livez', field: 'isLive' }, health()),
     },
     {
       ...PROBE,
@@ -44,8 +44,14 @@ export function healthRoutes({ admin, metricsText, givenOptions = {} }: HealthOp
       permission: 'none',
       allowsAnyOrigin: true,
       summary: 'Readiness probe: 200, or 503 with the reasons; ?verbose lists all checks',
-      handle: (request) => probe(request, { name: 'readyz', field: 'isReady' }, admin.health()),
+      handle: (request) => probe(request, { name: 'readyz', field: 'isReady' }, health()),
     },
+  ];
+}
+
+export function healthRoutes({ admin, metricsText, givenOptions = {} }: HealthOptions): Route[] {
+  return [
+    ...kubernetesProbes(() => admin.health()),
     {
       ...PROBE,
       path: '/v1/health',

@@ -58,8 +58,11 @@ export function errorToJson({ text, code, retry, outcome }: MatrixError): object
 }
 
 /** Uses UNSUPPORTED, because NOT_FOUND is reserved for keys, leases, stores and shards. */
-export function unknownPathResponse(path: string): RouteResponse {
-  const text = `No such path: ${path}; GET / lists the routes`;
+export function unknownPathResponse(
+  path: string,
+  advice = 'GET / lists the routes',
+): RouteResponse {
+  const text = `No such path: ${path}; ${advice}`;
   return errorResponse(new MatrixError('UNSUPPORTED', text), { status: 404 });
 }
 

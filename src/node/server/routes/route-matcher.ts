@@ -17,9 +17,12 @@ const PARAM_LENGTH_MAX = 512;
 
 export class RouteMatcher {
   readonly #routes: readonly Route[];
+  readonly #advice: string | undefined;
   readonly #byPath: ReadonlyMap<string, readonly Route[]>;
 
-  constructor(routes: readonly Route[]) {
+  /** `advice` ends the error for an unknown path. */
+  constructor(routes: readonly Route[], advice?: string) {
+    this.#advice = advice;
     this.#routes = routes;
     this.#byPath = Map.groupBy(routes, ({ path }) => path);
   }
@@ -59,7 +62,7 @@ export class RouteMatcher {
       .filter((route) => isPathOf(route, rawPath))
       .flatMap(({ method }) => (method === 'GET' ? ['GET', 'HEAD'] : [method]));
     return methods.length === 0
-      ? unknownPathResponse(rawPath)
+      ? unknownPathResponse(rawPath, this.#advice)
       : wrongMethodResponse(rawPath, [...new Set(methods)]);
   }
 }

@@ -57,7 +57,7 @@ export interface Route {
   /** Extracts the credential, for an API whose clients send their token in another way. */
   credentialOf?(socket: ClientSocket, headers: Headers): Credential;
   /** The keyspace that a request addresses, if it is valid. It pays for the request's memory. */
-  keyspaceOf?(socket: ClientSocket, headers: Headers): string | undefined;
+  keyspaceOf?(caller: Caller): string | undefined;
   /** Formats errors for an API with its own format. If set, `status` overrides that of the code. */
   errorResponse?(error: MatrixError, status: number | undefined): RouteResponse;
 }

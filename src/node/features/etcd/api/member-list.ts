@@ -14,7 +14,7 @@ import type { EtcdPorts } from '../client/etcd-ports.ts';
 import type { KeyspaceRouter } from '../client/keyspace-router.ts';
 import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import type { EtcdCall } from '../etcd-call.ts';
-import { selectsKeyspace } from '../select-keyspace.ts';
+import { keyspaceOfHost, selectsKeyspace } from '../select-keyspace.ts';
 
 export interface MemberListOptions {
   readonly addressBook: AddressBook;
@@ -73,7 +73,11 @@ export async function memberList(
 
 function serves({ host, keyspace: bound }: EtcdPort, call: EtcdCall): boolean {
   const { keyspace, keyspaceHeader: header } = call;
-  return selectsKeyspace(keyspace, { bound: bound || undefined, header, host });
+  return selectsKeyspace(keyspace, {
+    port: bound || undefined,
+    header,
+    host: keyspaceOfHost(host),
+  });
 }
 
 function isLoopback(address: HostPort | undefined): boolean {

@@ -8,7 +8,7 @@ import type {
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { UnaryEtcdCall } from '../etcd-call.ts';
 import { EtcdError, etcdError } from '../etcd-error.ts';
-import { KEYSPACE_HEADER, selectKeyspace, selectorToken } from '../select-keyspace.ts';
+import { KEYSPACE_HEADER, selectorToken } from '../select-keyspace.ts';
 import type { AuthCalls } from './auth-calls.ts';
 import { keyspaceOfToken } from './tokens.ts';
 
@@ -20,14 +20,16 @@ type Login = (
 /** The login selects the keyspace or fails, or else the client would write to `default`. */
 export function selectingLogin(auth: AuthCalls): Login {
   return async (request, call) => {
-    if (request.name !== KEYSPACE_HEADER) return await auth.authenticate(request, call);
-    const { signal, deadline, isBound, rejectExposed } = call;
+    const { signal, deadline, select, rejectExposed } = call;
+    if (request.name !== KEYSPACE_HEADER) {
+      const keyspace = select?.(undefined) ?? call.keyspace;
+      return await auth.authenticate(request, { ...call, signal, deadline, keyspace });
+    }
     const [header = '', name = '', ...rest] = request.password.split(':');
     rejectExposed?.(header);
     // The error of an invalid name would repeat what may be a password.
     if (!isKeyspaceName(header)) throw etcdError('authFailed');
-    const bound = isBound === true ? call.keyspace : undefined;
-    const keyspace = selectKeyspace({ bound, header, strict: 'true', host: undefined });
+    const keyspace = select?.(header) ?? header;
     const selecting = { header: {}, token: selectorToken(keyspace) };
     // With `--auth`, a certificate may identify the client. Otherwise a missing user must fail
     // here, because etcd's Go client logs in again after each `user name is empty`.

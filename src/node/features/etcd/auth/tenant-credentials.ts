@@ -50,17 +50,21 @@ export class TenantCredentials {
     this.#options = options;
   }
 
-  of(presented: Presented, keyspace: string): Credential {
+  /** `fallback` verifies a certificate that `keyspace` rejects. */
+  of(presented: Presented, keyspace: string, fallback?: string): Credential {
     const { clock, client, auth } = this.#options;
     const isToken = typeof presented === 'string';
-    const key = isToken ? `${keyspace} ${presented}` : keyspace;
+    const key = isToken ? `${keyspace} ${presented}` : `${keyspace}/${fallback}`;
     const known = this.#known.get(key);
     if (known !== undefined && this.#isUsable(known, isToken)) return known.credential;
     const identity = isToken
       ? tokenIdentity(presented, keyspace, auth.logins)
       : certificateIdentity(presented);
     const method = isToken ? 'token' : 'certificate';
-    const credential = client.delegate(method, this.#verify(identity, keyspace, method));
+    const verdict = this.#verify(identity, keyspace, method).then((first) =>
+      first === undefined && fallback ? this.#verify(identity, fallback, method) : first,
+    );
+    const credential = client.delegate(method, verdict);
     identities.set(credential, identity);
     this.#known.set(key, { credential, since: clock.now() });
     forgetOldest(this.#known, CREDENTIALS_MAX);

@@ -43,6 +43,12 @@ export class KeyspaceShards {
     return walked ?? (await this.#options.prophet.listKeyspaces({}, context.deadline)).keyspaces;
   }
 
+  /** Whether a keyspace of this name has ever been deleted or given up. */
+  async wasDropped({ keyspace: name, deadline }: KeyspaceContext): Promise<boolean> {
+    if (!this.#hasCatalog) return false;
+    return (await this.#options.prophet.lastRevision({ name }, deadline)).revision > 0;
+  }
+
   /** Gives the keyspace a shard, unless it has one. */
   async create(context: KeyspaceContext): Promise<void> {
     const { clock, prophet, addressBook } = this.#options;

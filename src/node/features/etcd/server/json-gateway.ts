@@ -76,11 +76,12 @@ function methodRoutes(etcdMethod: EtcdMethod, gateway: Gateway): Route[] {
     summary: `${service}/${method.name}`,
     kind: kind === 'stream' ? 'watch' : kind,
     countsAs: operationOf(method.name),
-    keyspaceOf: (socket, headers) => gateway.opener.validKeyspaceOf(socket, headers),
+    keyspaceOf: (caller) => gateway.opener.validKeyspaceOf(caller),
     bodyBytesMax: isPublic ? PUBLIC_BODY_BYTES_MAX : BODY_BYTES_MAX,
     ...(lookUpRequestBytes && {
-      lookUpBodyBytes: async ({ socket, headers, credential }: Caller) => {
-        const keyspace = gateway.opener.validKeyspaceOf(socket, headers);
+      lookUpBodyBytes: async (caller: Caller) => {
+        const { credential } = caller;
+        const keyspace = gateway.opener.validKeyspaceOf(caller);
         if (keyspace === undefined || !credential.mayUseKeyspace(keyspace)) return BODY_BYTES_MAX;
         return BODY_BYTES_PER_BYTE * (await lookUpRequestBytes(keyspace));
       },
@@ -105,7 +106,11 @@ async function serve(
   const startedAt = clock.now();
   const credential = must(context.credential, 'A request has no credential');
   const signal = must(context.signal, 'A request has no signal');
-  const call = { ...opener.open({ socket, headers, credential }), signal };
+  const caller = { socket, headers, credential };
+  const call = {
+    ...(etcdMethod.isPublic ? opener.openLogin(caller) : opener.open(caller)),
+    signal,
+  };
   if (etcdMethod.isPublic !== true) call.authorize();
   const transcoder = await options.loadTranscoder();
   const bytesMax =

@@ -1,5 +1,6 @@
 // Builds an `EtcdCall` from the headers and the socket of a request, for gRPC and for JSON.
 
+import { checkKeyspaceName, DEFAULT_KEYSPACE } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import {
   type AccessControl,
   type CertificateState,
@@ -11,7 +12,7 @@ import type { Credential } from '../../../../lib/auth/credential.ts';
 import { authorizeKeyspace } from '../../../../lib/auth/keyspace-access.ts';
 import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
 import { type Clock, parseTime } from '../../../../lib/kernel/clock.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { type Certificate, commonNameOf } from '../../../../lib/tls/client-authority.ts';
 import {
   type PresentingSocket,
@@ -28,7 +29,8 @@ import {
   KEYSPACE_HEADER,
   keyspaceOfHost,
   keyspaceOfSelector,
-  STRICT_HEADER,
+  type Names,
+  type Selection,
   selectKeyspace,
   selectsKeyspace,
 } from '../select-keyspace.ts';
@@ -73,6 +75,13 @@ interface Connection {
   readonly rejectExposed: (token: string) => void;
 }
 
+interface Cached {
+  readonly credential: Credential;
+  readonly granted: Credential['keyspaces'];
+  readonly opened: OpenedCall;
+}
+
+const MOVED = `The permissions have changed, and would select another keyspace than before on this connection: send the header ${KEYSPACE_HEADER}, or restart the client to use the new one`;
 const AUTHENTICATE = 'etcd Authenticate';
 /** A valid host and port. The client's value is checked because `MemberList` puts it in a URL. */
 const AUTHORITY = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
@@ -80,7 +89,9 @@ const AUTHORITY = /^(?:[\w.-]{1,253}|\[[\da-f:.]{2,45}\])(?::\d{1,5})?$/i;
 export class CallOpener {
   readonly #options: CallOpenerOptions;
   readonly #connections = new WeakMap<EtcdSocket, Connection>();
-  readonly #opened = new WeakMap<Headers, { credential: Credential; opened: OpenedCall }>();
+  readonly #opened = new WeakMap<Headers, Cached>();
+  /** What a credential has selected implicitly. Each credential belongs to one connection. */
+  readonly #pins = new WeakMap<Credential, Pick<Names, 'host'> & { readonly keyspace: string }>();
 
   constructor(options: CallOpenerOptions) {
     this.#options = options;
@@ -89,13 +100,21 @@ export class CallOpener {
   credentialOf(socket: EtcdSocket, headers: Headers): Credential {
     const { client, tenants, foreign } = this.#connectionOf(socket);
     const authorization = authorizationOf(headers);
-    // Only the selected keyspace can verify its own token, or a certificate of its own authority.
-    const presented =
-      authorization === undefined
-        ? foreign?.certificate
-        : keyspaceIn(authorization) && tokenIn(authorization);
-    const keyspace = tenants && presented && this.validKeyspaceOf(socket, headers);
-    return keyspace ? tenants.of(presented, keyspace) : client.credentialOf(authorization);
+    if (tenants === undefined) return client.credentialOf(authorization);
+    // Only a keyspace can verify its own token, or a certificate of its own authority.
+    if (authorization !== undefined) {
+      const issuer = keyspaceIn(authorization);
+      if (issuer !== undefined) return tenants.of(tokenIn(authorization) ?? '', issuer);
+    } else if (foreign !== undefined) {
+      const granted = foreign.keyspace === undefined ? [] : [foreign.keyspace];
+      const selection = ifValid(() => select(this.#namesOf(socket, headers, granted)));
+      if (selection !== undefined) {
+        // The name of an authority may end in `-etcd` by chance.
+        const { keyspace, isImplicit, rival } = selection;
+        return tenants.of(foreign.certificate, keyspace, isImplicit ? rival : undefined);
+      }
+    }
+    return client.credentialOf(authorization);
   }
 
   certificateStateOf(socket: EtcdSocket, headers: Headers): CertificateState {
@@ -109,28 +128,9 @@ export class CallOpener {
     return expiresAt > clock.wallNow() ? outdatedAtOf(expiresAt, clock) : undefined;
   }
 
-  /** Throws INVALID_ARGUMENT for an invalid name. */
-  keyspaceOf(socket: EtcdSocket, headers: Headers): string {
-    const { bound, client, foreign } = this.#connectionOf(socket);
-    const ofCredentials = (): string | undefined => {
-      const authorization = authorizationOf(headers);
-      const own = authorization === undefined ? foreign?.keyspace : keyspaceIn(authorization);
-      return own ?? client.credentialOf(authorization).onlyKeyspace;
-    };
-    const selected = keyspaceOfSelector(tokenOf(headers));
-    const header = headerOf(headers, KEYSPACE_HEADER) ?? selected;
-    const strict = selected === undefined ? headerOf(headers, STRICT_HEADER) : 'true';
-    return selectKeyspace({ bound, header, strict, host: hostOf(headers), ofCredentials });
-  }
-
-  /** Undefined for an invalid name, which `open` reports later. */
-  validKeyspaceOf(socket: EtcdSocket, headers: Headers): string | undefined {
-    try {
-      return this.keyspaceOf(socket, headers);
-    } catch (error) {
-      if (error instanceof MatrixError) return undefined;
-      throw error;
-    }
+  /** Undefined if the request selects none, which `open` reports later. */
+  validKeyspaceOf({ socket, headers, credential }: IncomingRequest): string | undefined {
+    return ifValid(() => select(this.#namesOf(socket, headers, credential.keyspaces)))?.keyspace;
   }
 
   isBound(socket: EtcdSocket): boolean {
@@ -146,20 +146,67 @@ export class CallOpener {
   /** Like `open`, for gRPC, where the calls of a connection share headers that repeat. */
   openCached(request: IncomingRequest): OpenedCall {
     const { headers, credential } = request;
+    const granted = credential.keyspaces;
     const known = this.#opened.get(headers);
-    if (known?.credential === credential) return known.opened;
+    if (known?.credential === credential && known.granted === granted) return known.opened;
     const opened = this.open(request);
-    this.#opened.set(headers, { credential, opened });
+    this.#opened.set(headers, { credential, granted, opened });
     return opened;
   }
 
-  /** Does not authorize the call. Throws INVALID_ARGUMENT for an invalid keyspace name. */
-  open({ socket, headers, credential }: IncomingRequest): OpenedCall {
-    const { scheme, address, bound, tenants, checkToken, rejectExposed } =
-      this.#connectionOf(socket);
-    const host = hostOf(headers);
-    const keyspace = this.keyspaceOf(socket, headers);
+  /** Does not authorize the call. Throws INVALID_ARGUMENT unless it selects one keyspace. */
+  open(request: IncomingRequest): OpenedCall {
+    const { socket, headers, credential } = request;
+    const names = this.#namesOf(socket, headers, credential.keyspaces);
+    return this.#callOf(request, names, this.#select(credential, names));
+  }
+
+  /** Like `open`, but leaves the selection to the login, whose body may name the keyspace. */
+  openLogin(request: IncomingRequest): OpenedCall {
+    const { socket, headers, credential } = request;
+    const names = this.#namesOf(socket, headers, credential.keyspaces);
+    const keyspace = this.validKeyspaceOf(request) ?? DEFAULT_KEYSPACE;
+    return {
+      ...this.#callOf(request, names, { keyspace, isImplicit: false, rival: undefined }),
+      select: (login = names.login) => this.#select(credential, { ...names, login }).keyspace,
+    };
+  }
+
+  /** Throws INVALID_ARGUMENT for an invalid name. */
+  #namesOf(socket: EtcdSocket, headers: Headers, granted: Names['granted']): Names {
     const header = headerOf(headers, KEYSPACE_HEADER);
+    const token = tokenOf(headers) ?? '';
+    const login = keyspaceOfSelector(token) ?? keyspaceIn(token);
+    return {
+      port: this.#connectionOf(socket).bound,
+      header: header === undefined ? undefined : checkKeyspaceName(header),
+      login: login === undefined ? undefined : checkKeyspaceName(login),
+      host: keyspaceOfHost(hostOf(headers)),
+      granted,
+    };
+  }
+
+  #select(credential: Credential, names: Names): Selection {
+    const { host, granted } = names;
+    const selection = select(names);
+    const { keyspace, isImplicit } = selection;
+    if (!isImplicit || granted?.includes(keyspace) !== true) return selection;
+    const pin = this.#pins.get(credential);
+    if (pin === undefined || pin.host !== host) this.#pins.set(credential, { host, keyspace });
+    else if (pin.keyspace !== keyspace) throw invalid(MOVED);
+    return selection;
+  }
+
+  #callOf(
+    { socket, headers, credential }: IncomingRequest,
+    names: Names,
+    { keyspace, isImplicit, rival }: Selection,
+  ): OpenedCall {
+    const { scheme, address, tenants, checkToken, rejectExposed } = this.#connectionOf(socket);
+    const host = hostOf(headers);
+    const { port, header } = names;
+    const isAddressed =
+      header === undefined && selectsKeyspace(keyspace, { port, host: names.host });
     const token = tokenIn(authorizationOf(headers));
     const { logins } = this.#options.auth;
     const ofToken =
@@ -167,12 +214,13 @@ export class CallOpener {
     const hasLeader = headers['hasleader'] ?? headers['grpc-metadata-hasleader'];
     return {
       keyspace,
+      rival,
       origin: `${scheme}://${host !== undefined && AUTHORITY.test(host) ? host : address}`,
       // If the credentials select the keyspace, they act as the header: other nodes get them too.
-      keyspaceHeader: selectsKeyspace(keyspace, { bound, header, host }) ? header : keyspace,
-      isBound: bound !== undefined,
+      keyspaceHeader: isAddressed ? undefined : keyspace,
       requiresLeader: hasLeader === 'true',
       authorize: () => authorizeKeyspace(credential, keyspace),
+      authorizeRival: isImplicit && rival ? () => authorizeKeyspace(credential, rival) : undefined,
       identity:
         tenants === undefined ? optionalIdentity(ofToken) : identityOf(credential, keyspace),
       checkToken,
@@ -201,6 +249,21 @@ export class CallOpener {
       this.#connections.set(socket, connection);
     }
     return connection;
+  }
+}
+
+function select(names: Names): Selection {
+  const selection = selectKeyspace(names);
+  if (typeof selection === 'string') throw invalid(selection);
+  return selection;
+}
+
+function ifValid(attempt: () => Selection): Selection | undefined {
+  try {
+    return attempt();
+  } catch (error) {
+    if (error instanceof MatrixError) return undefined;
+    throw error;
   }
 }
 

@@ -1,7 +1,7 @@
 // The routes that etcd serves to monitors: `/version`, `/health` and `/metrics`.
 
 import { must } from '../../../../lib/kernel/assert.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import type { AdminService } from '../../../server/admin/admin-service.ts';
 import type { HealthOptions } from '../../../server/routes/health-routes.ts';
@@ -15,16 +15,18 @@ import {
 } from '../../../server/routes/route.ts';
 import { ETCD_VERSION } from '../api/cluster-calls.ts';
 import type { AuthCopies } from '../client/auth-copies.ts';
+import type { HostNames } from '../client/host-names.ts';
 import type { KeyspaceView, LeaderMonitor } from '../client/leader-monitor.ts';
 import { EtcdError } from '../etcd-error.ts';
 import { etcdMetricsOf } from './etcd-metrics.ts';
-import type { CallOpener } from './open-call.ts';
+import type { CallOpener, OpenedCall } from './open-call.ts';
 
 export interface ProbeOptions extends Pick<HealthOptions, 'metricsText'> {
   readonly admin: Pick<AdminService, 'health'>;
   readonly opener: CallOpener;
   readonly leaders: LeaderMonitor;
   readonly auth: AuthCopies;
+  readonly hosts: HostNames;
 }
 
 const NO_LEADER = 'RAFT NO LEADER';
@@ -82,36 +84,50 @@ async function problemOf(request: RouteRequest, options: ProbeOptions): Promise<
  */
 async function healthOf(
   { socket, headers, context }: RouteRequest,
-  { opener, leaders }: ProbeOptions,
+  { opener, leaders, hosts }: ProbeOptions,
 ): Promise<{ readonly isFull: boolean; readonly hasLeader: boolean }> {
-  const keyspace = opener.keyspaceOf(socket, headers);
   const credential = must(context.credential, 'A request has no credential');
-  const isAllowed =
-    opener.isBound(socket) || credential.allows('monitor') || credential.mayUseKeyspace(keyspace);
-  if (!isAllowed) return { isFull: false, hasLeader: !leaders.isLeaderlessLocally(keyspace) };
+  const call = opener.open({ socket, headers, credential });
+  const { keyspace } = call;
+  if (credential.allows('monitor') || credential.mayUseKeyspace(keyspace))
+    await checkHost(call, hosts);
+  else if (!opener.isBound(socket))
+    return { isFull: false, hasLeader: !leaders.isLeaderlessLocally(keyspace) };
   const { value } = (await viewOf(keyspace, leaders)) ?? {};
   return { isFull: value?.isFull === true, hasLeader: value?.leaderStoreId !== NO_ID };
 }
 
-/** A tenant gets the metrics of its keyspace, but not those of the node, which all share. */
+/** Neither a tenant nor a bound port gets the node's metrics, which describe all keyspaces. */
 async function metrics(
   { socket, headers, context }: RouteRequest,
-  { opener, leaders, auth, metricsText }: ProbeOptions,
+  { opener, leaders, auth, hosts, metricsText }: ProbeOptions,
 ): Promise<RouteResponse> {
   const credential = must(context.credential, 'A request has no credential');
   const isForEtcd = opener.isForEtcd(socket, headers);
-  const keyspace = isForEtcd ? opener.keyspaceOf(socket, headers) : undefined;
+  const call = isForEtcd ? opener.open({ socket, headers, credential }) : undefined;
+  const keyspace = call?.keyspace;
   if (keyspace === undefined || !credential.mayUseKeyspace(keyspace))
     credential.authorize('monitor', 'GET /metrics');
+  if (call !== undefined) await checkHost(call, hosts);
   const view = keyspace === undefined ? undefined : await viewOf(keyspace, leaders);
   if (keyspace !== undefined && view !== undefined && !credential.allows('monitor')) {
     // A newer copy of the keyspace's users, or of the policy, may no longer admit the caller.
     await auth.at(keyspace, view.authTag);
     if (!credential.mayUseKeyspace(keyspace)) credential.authorize('monitor', 'GET /metrics');
   }
-  const node = credential.allows('monitor') ? await metricsText() : undefined;
+  const hasNode = credential.allows('monitor') && !opener.isBound(socket);
+  const node = hasNode ? await metricsText() : undefined;
   const body = (view === undefined ? '' : etcdMetricsOf(view)) + (node?.body ?? '');
   return rawResponse(body, { 'content-type': node?.contentType ?? METRICS_TYPE });
+}
+
+/** A probe needs neither a login of the keyspace nor Prophet, so only a conflict fails it. */
+function checkHost(call: OpenedCall, hosts: HostNames): Promise<void> {
+  return hosts.check(call).catch((error: unknown) => {
+    const isExpected = error instanceof EtcdError || error instanceof MatrixError;
+    if (!isExpected || hasCode(error, 'INVALID_ARGUMENT') || hasCode(error, 'PERMISSION_DENIED'))
+      throw error;
+  });
 }
 
 /** Undefined if the keyspace is not open or the node is overloaded. Neither fails a probe. */
