@@ -48,7 +48,7 @@ export function addTokenCommands(program: Command, context: CommandContext): voi
     .option('--ttl <time>', 'lifetime, such as 30m, 8h or 365d (default: 90d)', toTtlSeconds)
     .option('--description <text>', 'what the token is for')
     .option('--file <file>', 'write the secret to a new file that only you can read')
-    .action((user: string, options: CreateOptions) => runCreate(user, options, context));
+    .action((user: string, options: CreateOptions) => printNewToken(user, options, context));
   token
     .command('revoke')
     .description('revoke a token, also on open connections')
@@ -86,7 +86,7 @@ function tokenRow(token: ListedToken): string[] {
   ];
 }
 
-async function runCreate(
+export async function printNewToken(
   user: string,
   options: CreateOptions,
   context: CommandContext,
@@ -153,7 +153,7 @@ async function writeSecret(path: string, text: string): Promise<void> {
   }
 }
 
-function toTtlSeconds(text: string): number {
+export function toTtlSeconds(text: string): number {
   const seconds = (millisecondsIn(text) ?? 0) / 1000;
   if (Number.isInteger(seconds) && seconds >= 1) return seconds;
   throw new InvalidArgumentError('Use a number with s, m, h or d, such as 8h or 30d.');

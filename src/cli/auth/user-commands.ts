@@ -27,10 +27,13 @@ import {
   toName,
   wildcardWarning,
 } from './permissions.ts';
+import { printNewToken, toTtlSeconds } from './token-commands.ts';
 import { addUserArgument, type UserOptions, userOf } from './user-argument.ts';
 
 interface ChangeOptions extends GlobalOptions, UserOptions, PermissionOptions {
   readonly role?: readonly string[];
+  /** In seconds. */
+  readonly tokenTtl?: number;
 }
 
 const HELP = `${PERMISSION_HELP}
@@ -42,6 +45,7 @@ or the token of its service account.
 Examples:
   mkv user add alice --read shop/ --write shop/
   mkv user add --service-account shop/app --read shop/ --write shop/
+  mkv user add me --admin --read '' --write '' --token-ttl 8h
   mkv user grant alice --role auditors
   mkv user revoke alice --write shop/
   mkv user delete alice`;
@@ -63,6 +67,10 @@ export function addUserCommands(program: Command, context: CommandContext): void
     command.option('--role <role>', 'a role (repeatable)', (text, known?: readonly string[]) =>
       append(toName(text), known),
     );
+    if (verb === 'add') {
+      const help = 'also create a token with this lifetime, such as 8h, and print its secret';
+      command.option('--token-ttl <time>', help, toTtlSeconds);
+    }
     addPermissionOptions(command).action((name: string | undefined, options: ChangeOptions) => {
       const roles = options.role ?? [];
       const change = { name: userOf(name, options), roles, permissions: permissionsOf(options) };
@@ -127,7 +135,9 @@ async function runAdd(
   const all = permissions.length > 0 ? append(name, roles) : roles;
   const response = await api.changeUser('grant', { name, roles: all });
   const text = describeGrant(change, { isNew: !users.some((user) => user.name === name) });
-  reportChange(terminal, { ...options, response, text });
+  const { tokenTtl: ttl } = options;
+  if (ttl === undefined) reportChange(terminal, { ...options, response, text });
+  else await printNewToken(name, { ...options, ttl }, context);
   const warning = wildcardWarning(options);
   if (warning !== undefined) terminal.note(warning);
 }

@@ -56,6 +56,13 @@ test('an administrator deletes their own user together with its role', async () 
   assert.deepEqual(state(), { users: ['bob:bob'], roles: ['bob:1'] });
 });
 
+test('one command adds a user and prints only a token that signs in', async () => {
+  const { mkv, directory } = await start();
+  const file = join(directory, 'bob.token');
+  await writeFile(file, (await mkv('user add bob --monitor --token-ttl 8h')).out);
+  assert.match((await mkv(`--token-file ${file} whoami`)).out, /bob/);
+});
+
 test('an administrator revokes their own permission together with a role', async () => {
   for (const role of ['readers', 'alice']) {
     const { mkv, state } = await start();
