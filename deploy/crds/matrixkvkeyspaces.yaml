@@ -27,6 +27,7 @@ spec:
         - {name: Cluster, type: string, jsonPath: .spec.cluster}
         - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
         - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
+        - {name: Protected, type: string, jsonPath: '.status.conditions[?(@.type=="Protected")].status', priority: 1}
         - {name: Full, type: string, jsonPath: '.status.conditions[?(@.type=="Full")].status'}
         - {name: Space, type: string, jsonPath: '.status.conditions[?(@.type=="Full")].reason'}
         - {name: Backup, type: string, jsonPath: '.status.conditions[?(@.type=="BackedUp")].reason'}
@@ -124,7 +125,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Full or BackedUp.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Full, BackedUp or Protected.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

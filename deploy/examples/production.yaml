@@ -15,9 +15,9 @@ spec:
   #   repository: registry.example.com/matrixkv
   #   pullSecrets: [{name: registry}]
 
-  # TLS, authentication and a NetworkPolicy that admits only this namespace, the operator and Prometheus. The
-  # operator creates an authority and renews the certificates. See docs/operate/kubernetes-security.md.
-  tls: {}
+  # The default: TLS, authentication and a NetworkPolicy that admits only this namespace, the operator and
+  # Prometheus. The operator renews the certificates. See docs/operate/kubernetes-security.md.
+  tls: {mode: Require}
 
   # Replicas per shard; immutable. 3 tolerates the loss of one node or zone, and 5 the loss of two.
   replication: 3

@@ -10,6 +10,7 @@ import { DatabaseClient } from './database/database-client.ts';
 import { type ApiServer, connectApiServer } from './kube/api-server.ts';
 import { KINDS, type Kind } from './kube/kube-client.ts';
 import type { KubeObject, Pod } from './kube/objects.ts';
+import { modeOf } from './model/tls-mode.ts';
 import { liveSource, type ObjectSource } from './observe/cluster-objects.ts';
 import type { EventInput } from './runtime/event-recorder.ts';
 import { clusterJson, storeJson } from './testing/node-responses.ts';
@@ -270,7 +271,7 @@ test('the status says why no node responds', async (t) => {
 });
 
 /** Reconciles a new cluster with TLS until its StatefulSets exist. */
-async function setUpTls(t: TestContext, tls: object): Promise<Stage> {
+async function setUpTls(t: TestContext, tls: object | undefined): Promise<Stage> {
   const stage = await setUp(t, clusterOf({ tls }));
   const controller = stage.controllerWith({});
   for (let round = 0; round < 4; round++) await controller.reconcile(KEY);
@@ -298,13 +299,19 @@ test('the last service account keys stay while the API server provides none', as
   assert.deepEqual(stage.fake.objects.get(KINDS.configMap, { ...KEY, name: 'demo-trust' }), trust);
 });
 
-test('a resource that an older CRD has pruned keeps its TLS', async (t) => {
-  const stage = await setUpTls(t, {});
+test('a new cluster without spec.tls is protected, and so is its successor without a status', async (t) => {
+  const stage = await setUpTls(t, undefined);
   const sets = stage.fake.objects.list(KINDS.statefulSet);
-  stage.fake.objects.put({ ...clusterOf(), metadata: { ...KEY } });
+  assert.deepEqual(
+    sets.map((set) => modeOf(Object(set).spec.template)),
+    ['Require', 'Require'],
+  );
+  assert.equal(stage.fake.objects.list(KINDS.networkPolicy).length, 2);
+  const cluster = clusterOf({ tls: undefined, clusterID: 'demo-0a1b2c3d' });
+  stage.fake.objects.put({ ...cluster, metadata: { ...KEY } });
   const { status } = await stage.controllerWith({}).reconcile(KEY);
   assert.deepEqual(stage.fake.objects.list(KINDS.statefulSet), sets);
-  assert.match(status?.conditions?.[0]?.message ?? '', /spec.tls is missing/);
+  assert.equal(status?.tls?.mode, 'Require');
 });
 
 test('a pod that the cache lacks still keeps the TLS mode from changing', async (t) => {

@@ -10,7 +10,7 @@ import { ObjectWriter } from './execute/object-writer.ts';
 import { KINDS, type ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
 import { describeOffVolume } from './model/misplaced-data.ts';
-import { checkLostTlsSpec } from './model/tls-mode.ts';
+import { specInEffect } from './model/unstated-tls.ts';
 import { type ClusterObjects, clusterIdOf, trustedDatabaseOf, type World } from './model/world.ts';
 import { checkReservedOptions } from './objects/reserved-options.ts';
 import { liveSource, type ObjectSource, readObjects } from './observe/cluster-objects.ts';
@@ -129,7 +129,7 @@ export class Controller {
   async #observe(objects: ClusterObjects): Promise<World> {
     const { database, imageRepository, clock, kube, mayReadNodes } = this.#options;
     const id = formatKey(keyOf(objects.cluster));
-    const spec = readSpec(objects.cluster);
+    const spec = specInEffect(objects);
     const { endpoints, ...observed } = await this.#tls.observe({ ...objects, spec });
     const contact = await database.view([...endpoints.values()], clusterIdOf({ ...objects, spec }));
     const world: World = {
@@ -177,11 +177,7 @@ function keepForbidden(error: unknown): TlsForbiddenError {
 function describeInvalid(objects: ClusterObjects): string {
   try {
     const spec = readSpec(objects.cluster);
-    return (
-      checkReservedOptions(spec) ||
-      checkTemplateTypes(spec) ||
-      checkLostTlsSpec({ ...objects, spec })
-    );
+    return checkReservedOptions(spec) || checkTemplateTypes(spec);
   } catch (error) {
     return messageOf(error);
   }

@@ -1,10 +1,9 @@
-# A cluster for evaluation, like ../small.yaml. TLS isolates its keyspaces from each other.
+# A cluster for evaluation, like ../small.yaml.
 apiVersion: matrixkv.io/v1alpha1
 kind: MatrixKVCluster
 metadata: {name: demo}
 spec:
   version: 0.2.0
-  tls: {}
   prophet:
     storage: {size: 256Mi}
     resources:

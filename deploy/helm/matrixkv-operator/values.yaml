@@ -25,7 +25,7 @@ rbac:
   # Lets the operator read Nodes, PersistentVolumes and StorageClasses, to detect lost Nodes and to check a
   # change of storage. These kinds are cluster-scoped, so this creates a ClusterRole even with watchNamespaces.
   readNodes: true
-  # Lets the operator read and write Secrets in the watched namespaces, which keyspaces and spec.tls need.
+  # Lets the operator read and write Secrets in the watched namespaces, which keyspaces and TLS need.
   # It cannot list Secrets, but Kubernetes lets it read any Secret there whose name it knows.
   manageSecrets: true
   # Adds permissions for clusters, keyspaces, backups and restores to the built-in roles view, edit and admin.
@@ -70,14 +70,14 @@ networkPolicy:
   # Allows ingress to the operator only on its metrics and health port. Clusters are not affected.
   install: false
   # Where Prometheus runs, in the format of a NetworkPolicy's `from`. Only these sources may scrape the
-  # operator, and clusters with spec.tls admit them too. If empty, all sources may scrape the operator, and
+  # operator, and clusters with TLS admit them too. If empty, all sources may scrape the operator, and
   # such clusters admit pods whose app.kubernetes.io/name is prometheus or prometheus-agent.
   metricsFrom: []
 
 monitoring:
   # Whether to create PodMonitors for the operator, clusters and backups: Auto, Always or Never. Auto creates
   # them if their CRD is installed. Otherwise, scrape by the pods' prometheus.io annotations.
-  # A cluster with spec.tls gets its own PodMonitor from the operator, with the same labels and interval.
+  # A cluster with TLS gets its own PodMonitor from the operator, with the same labels and interval.
   podMonitors: Auto
   # Whether to create a PrometheusRule with the alerts in files/alerts.yaml: Auto, Always or Never. Auto
   # creates it along with the PodMonitors if its CRD is installed.

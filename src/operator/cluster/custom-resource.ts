@@ -42,7 +42,10 @@ export interface ClusterSpec {
     readonly downAfterMs: number;
     readonly replaceAfterMs: number;
   };
+  /** Undefined for a cluster that is to run without TLS. */
   readonly tls: TlsSpec | undefined;
+  /** If false, `spec.tls` is missing, and `specInEffect` decides the mode. */
+  readonly statesTlsMode: boolean;
   readonly claimRetention: { readonly whenDeleted: string; readonly whenScaled: string };
   readonly awaitsRestore: boolean;
   readonly isSuspended: boolean;
@@ -125,6 +128,7 @@ export function readSpec(cluster: MatrixKVCluster): ClusterSpec {
   const image = part(spec, 'image');
   const failover = part(spec, 'failover');
   const retention = part(spec, 'persistentVolumeClaimRetentionPolicy');
+  const tls = part(spec, 'tls');
   const pullSecrets = image['pullSecrets'];
   return {
     version: text(spec, 'version') ?? fail('spec.version is missing'),
@@ -142,7 +146,8 @@ export function readSpec(cluster: MatrixKVCluster): ClusterSpec {
       downAfterMs: duration(failover, 'spec.failover.downAfter') ?? 5 * MINUTE_MS,
       replaceAfterMs: duration(failover, 'spec.failover.replaceAfter') ?? 15 * MINUTE_MS,
     },
-    tls: isObject(spec['tls']) ? readTlsSpec(spec['tls']) : undefined,
+    tls: tls['mode'] === 'Disabled' ? undefined : readTlsSpec(tls),
+    statesTlsMode: isObject(spec['tls']),
     claimRetention: {
       whenDeleted: text(retention, 'whenDeleted') ?? 'Retain',
       whenScaled: text(retention, 'whenScaled') ?? 'Delete',

@@ -19,6 +19,8 @@ export const LABELS = {
   clusterId: 'matrixkv.io/cluster-id',
   /** On pods with TLS: their mode. */
   tls: 'matrixkv.io/tls',
+  /** Keeps the PodMonitors from a pod, such as those of `helm test`. */
+  unmonitored: 'matrixkv.io/unmonitored',
   /** On the pods of continuous backups: the name of the cluster. */
   follows: 'matrixkv.io/follows',
   /** On the operator's pods. The chart lets no user change it. */

@@ -22,7 +22,7 @@ export const TLS_ANNOTATIONS = {
   generation: 'matrixkv.io/authority-generation',
   /** On a certificate's Secret: the hash of its `CertificateProfile`. */
   profile: 'matrixkv.io/profile-hash',
-  /** On the trust ConfigMap: a copy of `spec.tls`, which pods still need after its removal. */
+  /** On the trust ConfigMap: a copy of `spec.tls`, which pods need until TLS is off. */
   spec: 'matrixkv.io/tls-spec',
 } as const;
 

@@ -22,6 +22,7 @@ import { conditionOf, trustedDatabaseOf, type World } from '../model/world.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
+import { describeProtection } from '../status/protection.ts';
 import { isStopped } from '../status/restore-status.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
 import { type BackedUp, settle, WITHOUT_CLUSTER } from './backed-up.ts';
@@ -112,7 +113,7 @@ export async function reconcileKeyspace(
   // The gauge comes first, because the status may be what the operator cannot write.
   exportReady(key, { ...options, ready, cluster });
   if (ready === undefined) return undefined;
-  await writeStatus({ ready, backedUp: settle(resource, backedUp) }, context);
+  await writeStatus({ ready, backedUp: settle(resource, backedUp), cluster }, context);
   if (ready.status !== 'True') return REQUEUE_BUSY_MS;
   // A short-lived certificate must be renewed before its last sixth begins.
   return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
@@ -298,10 +299,23 @@ async function patchMetadata(context: Context, change: JsonObject): Promise<void
 }
 
 async function writeStatus(
-  { ready, backedUp }: { readonly ready: Finding; readonly backedUp: BackedUp | undefined },
+  {
+    ready,
+    backedUp,
+    cluster,
+  }: {
+    readonly ready: Finding;
+    readonly backedUp: BackedUp | undefined;
+    readonly cluster: World | undefined;
+  },
   { kube, clock, events, resource, full }: Context,
 ): Promise<void> {
-  const findings = { Ready: ready, Full: full, ...(backedUp && { BackedUp: backedUp.finding }) };
+  const findings = {
+    Ready: ready,
+    Full: full,
+    ...(backedUp && { BackedUp: backedUp.finding }),
+    ...(cluster && { Protected: describeProtection(cluster) }),
+  };
   const conditions = withTimes(findings, { resource, now: clock.wallNow() });
   const status = {
     observedGeneration: resource.metadata.generation ?? 0,

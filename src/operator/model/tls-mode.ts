@@ -61,18 +61,6 @@ export function nextMode(world: World): TlsMode {
   return isSettled || inUse.includes(wanted) ? wanted : 'Prefer';
 }
 
-/**
- * `status.tls` outlasts a removal of `spec.tls`. If both are missing, an older CRD has pruned them
- * or the resource was recreated, and nobody has asked to turn authentication off. Returns an error
- * message for the user, or ''.
- */
-export function checkLostTlsSpec(world: Objects & Pick<World, 'spec'>): string {
-  const isLost = world.spec.tls === undefined && world.cluster.status?.tls === undefined;
-  return isLost && modesInUse(world).includes('Require')
-    ? 'spec.tls is missing, but the pods require TLS: upgrade the CRD if it lacks the field, and restore spec.tls. To turn TLS off, remove it again afterwards'
-    : '';
-}
-
 /** Why TLS cannot be enabled yet. The first pod with TLS would not start, and cost a replica. */
 export function enablingBlocker(world: World): TlsBlocker | undefined {
   const { spec, tls, now } = world;

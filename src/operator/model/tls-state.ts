@@ -7,7 +7,7 @@ import type { KubeObject } from '../kube/objects.ts';
 import type { AccountKeys, TlsOptions } from '../objects/tls-objects.ts';
 
 export interface TlsState {
-  /** `spec.tls`, or its last value if the user has removed it. */
+  /** `spec.tls`, or its last value if the user has disabled TLS. */
   readonly spec: TlsSpec;
   readonly options: TlsOptions;
   /** The contents of ca.crt in the trust ConfigMap. Empty if it is missing or corrupt. */

@@ -22,7 +22,7 @@ import { isOffVolume, nodeIn, pathOnClaim } from './data-location.ts';
 import { hashOf } from './hash.ts';
 import { covers } from './is-covered.ts';
 import { ownedObject, specHashOf } from './owned-object.ts';
-import { imageOf, podTemplate, type TemplateInput } from './pod-template.ts';
+import { imageOf, podTemplate, type TemplateInput, withImage } from './pod-template.ts';
 import { type PodTls, withTls } from './pod-tls.ts';
 
 /** With Delete, `kubectl scale` would delete data. The operator deletes PVCs itself. */
@@ -40,6 +40,8 @@ export interface DesiredInput {
   readonly clusterId: string;
   /** The default for clusters that do not set `spec.image.repository`. */
   readonly imageRepository: string;
+  /** Replaces the image that the spec asks for. */
+  readonly heldImage: string | undefined;
   /** The current target pod counts, which differ from the spec during scaling. */
   readonly replicas: Readonly<Record<Component, number>>;
   /** How many of Prophet's pods `--initial-prophet` lists. */
@@ -215,9 +217,10 @@ type SetInput = Pick<TemplateInput, 'component' | 'configHash' | 'isLegacyMerge'
 };
 
 function statefulSetWith(input: DesiredInput, set: SetInput): KubeObject {
-  const { cluster, spec, imageRepository, clusterId } = input;
+  const { cluster, spec, imageRepository, heldImage, clusterId } = input;
   const { component: of, replicas } = set;
-  const template = podTemplate({ ...input, ...set, image: imageOf(spec, imageRepository) });
+  const wanted = podTemplate({ ...input, ...set, image: imageOf(spec, imageRepository) });
+  const template = heldImage === undefined ? wanted : withImage(wanted, heldImage);
   const labels = { ...selectorOf(cluster, of), [LABELS.clusterId]: clusterId };
   const setSpec = {
     replicas,

@@ -118,6 +118,20 @@ export function imageOf({ image, version }: ClusterSpec, defaultRepository: stri
   return `${image.repository ?? defaultRepository}:${version}`;
 }
 
+/** An admission webhook may have added a digest, or put one in place of the tag. */
+export function tagOf(image = ''): string | undefined {
+  return /^[^@]*:([^:/@]+)(?:@|$)/.exec(image)?.[1];
+}
+
+/** Sets the node's image, even if the user's template names one. A patch would reorder the list. */
+export function withImage(template: JsonObject, image: string): JsonObject {
+  const spec = part(template, 'spec');
+  const containers = list(spec, 'containers')
+    .filter(isObject)
+    .map((one) => (one['name'] === CONTAINER ? { ...one, image } : one));
+  return { ...template, spec: { ...spec, containers } };
+}
+
 function container(input: TemplateInput): JsonObject {
   const { cluster, spec, component, image } = input;
   const { resources, config } = spec[component];

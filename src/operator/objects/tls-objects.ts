@@ -184,7 +184,10 @@ export function podMonitor(
   const spec = {
     selector: {
       matchLabels: selectorOf(cluster),
-      matchExpressions: [{ key: LABELS.tls, operator: 'Exists' }],
+      matchExpressions: [
+        { key: LABELS.tls, operator: 'Exists' },
+        { key: LABELS.unmonitored, operator: 'DoesNotExist' },
+      ],
     },
     podTargetLabels: [LABELS.instance, LABELS.component],
     podMetricsEndpoints: [endpoint],

@@ -91,7 +91,7 @@ function keepForbidden(error: unknown): KubeError {
 function explainForbidden(error: unknown): never {
   if (!isForbidden(error)) throw error;
   throw new TlsForbiddenError(
-    `spec.tls needs an operator that may manage Secrets and NetworkPolicies (rbac.manageSecrets in its chart): ${error.message}`,
+    `TLS needs an operator that may manage Secrets and NetworkPolicies: set rbac.manageSecrets in its chart, or accept an unprotected cluster with spec.tls.mode Disabled: ${error.message}`,
   );
 }
 

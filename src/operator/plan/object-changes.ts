@@ -6,6 +6,7 @@ import type { KubeObject, Pod } from '../kube/objects.ts';
 import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
 import { fenceChangeOf, startFenceOf } from '../model/start-fence.ts';
 import { enablingBlocker, modesInUse, nextMode } from '../model/tls-mode.ts';
+import { heldImageOf } from '../model/unstated-tls.ts';
 import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
 import { changesClaimTemplate } from '../objects/claim-template.ts';
 import { type DesiredObjects, desiredObjects } from '../objects/desired.ts';
@@ -61,6 +62,7 @@ export function desiredOf(world: World): DesiredObjects {
   const desired = desiredObjects({
     ...world,
     clusterId: clusterIdOf(world),
+    heldImage: heldImageOf(world),
     replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
     members: memberCountOf(world),
     isFounded: isFounded(world),

@@ -1,7 +1,7 @@
 // Decides which TLS objects a cluster should have, and which of its TLS objects are obsolete. Pure.
 //
-// The trust ConfigMap and the published Secrets remain when `spec.tls` is removed, because the pods
-// of clients may still mount them.
+// The trust ConfigMap and the published Secrets remain when TLS is disabled, because the pods of
+// clients may still mount them.
 
 import { issuedSecretName, secretName } from '../cluster/tls-names.ts';
 import { HOLDERS } from '../cluster/tls-spec.ts';

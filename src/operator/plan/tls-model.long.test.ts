@@ -99,7 +99,10 @@ class Run {
     ]);
     this.#tls = { ...this.#tls, ...change };
     const version = this.chance(8) ? `0.1.${this.#random.below(9)}` : model.world.spec.version;
-    model.spec = { version, tls: this.chance(4) ? undefined : this.#tls };
+    model.spec = {
+      version,
+      tls: this.chance(3) ? this.pick([undefined, { mode: 'Disabled' }]) : this.#tls,
+    };
   }
 }
 

@@ -187,6 +187,7 @@ test('a cluster whose pods were all removed is degraded and unavailable, not boo
       'Available=False NoPodsReady',
       'Progressing=True Applying',
       'Degraded=True PodNotCreated',
+      'Protected=False TLSDisabled',
     ],
   );
 });

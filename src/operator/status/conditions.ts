@@ -21,6 +21,7 @@ import type { Move } from '../policies/policy.ts';
 import { describeMove } from './describe-move.ts';
 import { type Finding, no, unknown, yes } from './finding.ts';
 import { isRoutine, outagesOf, type Problem, problemsOf } from './problems.ts';
+import { describeHeldVersion, describeProtection } from './protection.ts';
 import { acceptsRestore, describeRestore, describeRestored } from './restore-status.ts';
 import { describeModeChange, describeTls } from './tls-status.ts';
 
@@ -50,9 +51,17 @@ type WithConditions = KubeObject & { readonly status?: Pick<ClusterStatus, 'cond
 /** With these reasons of Progressing, the cluster does not match the resource. */
 const UNMET: ReadonlySet<string> = new Set([
   'Paused',
+  'TLSModeMissing',
   'VolumeMoveBlocked',
   'VolumeResizeFailed',
   'VolumeResizePending',
+]);
+
+/** With these reasons of Progressing, only a person can help. */
+const NEEDS_PERSON: ReadonlySet<string> = new Set([
+  'TLSModeMissing',
+  'VolumeMoveBlocked',
+  'WaitingForHuman',
 ]);
 
 const PROBLEMS_SHOWN_MAX = 5;
@@ -72,12 +81,13 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
   const ready =
     blocked ?? describeReady({ available, progressing: paused ?? progressing, degraded });
   // The Stalled condition makes kstatus report a failure instead of waiting.
-  const isStalled = ['WaitingForHuman', 'VolumeMoveBlocked'].includes(progressing.reason);
+  const isStalled = NEEDS_PERSON.has(progressing.reason);
   const findings = {
     Ready: ready,
     Available: available,
     Progressing: paused ?? blocked ?? progressing,
     Degraded: degraded,
+    Protected: describeProtection(world),
     ...(tls && { TLSReady: describeTls({ ...world, tls }) }),
     ...(restored && { Restored: restored }),
     ...(isStalled && { Stalled: yes(progressing.reason, progressing.message) }),
@@ -219,6 +229,8 @@ function describeWork(
 }
 
 function describeIdle(world: World): Finding {
+  const held = describeHeldVersion(world);
+  if (held !== undefined) return withObstacle(held, world);
   const resize = resizeOf(world);
   if (world.obstacle !== '' && !UNMET.has(resize?.reason ?? ''))
     return no('Retrying', world.obstacle);

@@ -24,7 +24,7 @@ test('the gauges of TLS exist only while the cluster has it', () => {
   gauges.update(key, new TlsModel().status);
   assert.deepEqual(
     [...values.keys()],
-    ['Ready', 'Available', 'Progressing', 'Degraded'].map((type) => `kv/demo/${type}`),
+    ['Ready', 'Available', 'Progressing', 'Degraded', 'Protected'].map((type) => `kv/demo/${type}`),
   );
   gauges.update(key, undefined);
   assert.equal(values.size, 0);

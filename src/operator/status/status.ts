@@ -26,6 +26,7 @@ import {
   type World,
 } from '../model/world.ts';
 import { nodeIn } from '../objects/data-location.ts';
+import { tagOf } from '../objects/pod-template.ts';
 import type { Move } from '../policies/policy.ts';
 import { leavingPod } from '../policies/scale-in.ts';
 import { conditionsOf } from './conditions.ts';
@@ -86,11 +87,6 @@ function runningVersion(world: World): string | undefined {
   );
   const [version] = versions;
   return versions.size === 1 && version !== undefined ? version : cluster.status?.version;
-}
-
-/** An admission webhook may have added a digest, or put one in place of the tag. */
-function tagOf(image = ''): string | undefined {
-  return /^[^@]*:([^:/@]+)(?:@|$)/.exec(image)?.[1];
 }
 
 function clusterVersionOf(world: World): number | undefined {

@@ -57,6 +57,7 @@ export function clusterOf(
     spec: {
       version: '0.1.0',
       data: { replicas: 4, storage: { size: '1Gi' } },
+      tls: { mode: 'Disabled' },
       failover: { mode: 'Automatic', downAfter: '20s', replaceAfter: '10m' },
       ...spec,
     },

@@ -4,7 +4,7 @@
 
 import { must } from '../../lib/kernel/assert.ts';
 import type { Authority } from '../../lib/tls/chain.ts';
-import { type ClusterStatus, type Component, readSpec } from '../cluster/custom-resource.ts';
+import type { ClusterStatus, Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS, LABELS } from '../cluster/names.ts';
 import { HOUR_MS, MINUTE_MS } from '../cluster/spec-fields.ts';
 import { HOLDERS, type Holder, readTlsSpec, type TlsMode } from '../cluster/tls-spec.ts';
@@ -13,6 +13,7 @@ import type { ConfigMap, KubeObject, Pod, StatefulSet } from '../kube/objects.ts
 import type { TlsAction } from '../model/actions.ts';
 import { modeOf, usesTls } from '../model/tls-mode.ts';
 import type { Leaf, OwnAuthorities, TlsState } from '../model/tls-state.ts';
+import { specInEffect } from '../model/unstated-tls.ts';
 import { setOf, type World } from '../model/world.ts';
 import { hashOf } from '../objects/hash.ts';
 import { type Plan, plan } from '../plan/plan.ts';
@@ -57,7 +58,7 @@ export class TlsModel {
   #lastTlsSpec = readTlsSpec({});
   #serial = 0;
 
-  /** Starts a cluster and lets it settle. */
+  /** Starts a cluster and lets it settle. TLS is disabled unless the spec has the key `tls`. */
   constructor(spec: Record<string, unknown> = {}) {
     this.spec = spec;
     this.#issuer = this.#newAuthority();
@@ -66,9 +67,9 @@ export class TlsModel {
 
   get world(): World {
     const cluster = clusterOf(this.spec, this.status);
-    const spec = readSpec(cluster);
     const pods = [...this.pods].map(([name, pod]) => podFrom(name, pod));
     const owned = this.owned.map((object) => this.#withStatus(object));
+    const spec = specInEffect({ cluster, owned, pods });
     const world = { ...BASE, cluster, spec, pods, owned, now: this.now };
     const isObserved = spec.tls !== undefined || this.status.tls !== undefined || usesTls(world);
     return { ...world, tls: isObserved ? this.#tlsState(world) : undefined };
@@ -92,6 +93,9 @@ export class TlsModel {
   reconcile(succeeds = (): boolean => true): Plan {
     this.now += MINUTE_MS;
     const { world } = this;
+    // Clients follow the overlap that the spec has now, even if the trust ConfigMap lags.
+    const oldest = this.now - (world.tls?.spec ?? this.#lastTlsSpec).trustOverlapMs;
+    this.#clientCopies = this.#clientCopies.filter(({ replacedAt }) => replacedAt > oldest);
     const planned = plan(world);
     this.status = planned.status;
     for (const object of planned.apply.filter(succeeds)) {
@@ -174,10 +178,7 @@ export class TlsModel {
       const leaf = this.published[name];
       return leaf === undefined ? [] : { name: `Secret ${name}`, leaf };
     });
-    const { trustOverlapMs } = this.#lastTlsSpec;
-    const copies = this.#clientCopies
-      .filter(({ replacedAt }) => this.now < replacedAt + trustOverlapMs)
-      .map(({ trusted }) => ({ name: 'a client', trusted }));
+    const copies = this.#clientCopies.map(({ trusted }) => ({ name: 'a client', trusted }));
     const pairs = [
       ...nodes.flatMap((verifier) => [...nodes, ...clients].map((other) => ({ verifier, other }))),
       ...copies.flatMap((verifier) => nodes.map((other) => ({ verifier, other }))),

@@ -149,11 +149,7 @@ suite('relabeling', { skip: helm.skip || promtool.skip, concurrency: true }, () 
       { ...OPERATOR, pod_container_name: 'sidecar' },
       { ...OPERATOR, pod_label_app_kubernetes_io_name: 'matrixkv-operator-test' },
       { ...OPERATOR, pod_label_app_kubernetes_io_instance: 'other-release' },
-      {
-        ...NODE,
-        namespace: 'matrixkv-system',
-        pod_label_app_kubernetes_io_instance: 'test-matrixkv-operator',
-      },
+      { ...NODE, pod_name: 'helm-test', pod_label_matrixkv_io_unmonitored: 'true' },
     ];
     const jobs = await podMonitorJobs();
     const targets = await Promise.all(
@@ -181,12 +177,6 @@ suite('relabeling', { skip: helm.skip || promtool.skip, concurrency: true }, () 
         },
       ],
     ]);
-  });
-
-  test('the PodMonitors keep an existing cluster that `helm test` uses', async () => {
-    const jobs = await podMonitorJobs('--set', 'watchNamespaces={kv},test.cluster=demo');
-    const targets = (await Promise.all(jobs.map((job) => relabel(job, [NODE])))).flat();
-    assert.partialDeepStrictEqual(targets, [NODE_TARGET]);
   });
 
   test("the guide's rules label MatrixKV's pods and leave other pods unchanged", async () => {

@@ -54,7 +54,10 @@ const REFUSED: readonly (readonly [over: JsonObject, complaint: RegExp])[] = [
     /spec.tls.sharedIssuer.*must be true/,
   ],
   [{ tls: { networkPolicy: { clients: [{}] } } }, /spec.tls.networkPolicy.clients.*either ipBlock/],
-  [{ allowedNamespaces: [{ name: 'a' }] }, /spec.allowedNamespaces.*mode Require/],
+  [
+    { tls: { mode: 'Disabled' }, allowedNamespaces: [{ name: 'a' }] },
+    /spec.allowedNamespaces.*mode Require/,
+  ],
   [{ tls: { mode: 'Prefer' }, allowedNamespaces: [{ name: 'a' }] }, /mode Require/],
   [{ tls: {}, allowedNamespaces: [{ name: '*' }] }, /must be the name of a namespace/],
   [{ tls: {}, allowedNamespaces: [{ name: 'a', maxQuota: '1GB' }] }, /maxQuota.*64Ki to 8Gi/],
@@ -82,6 +85,8 @@ const ACCEPTED: readonly JsonObject[] = [
   { tls: {}, data: { config: { unprotected: 'true', 'auth-max-age': '2h' } } },
   { tls: { hosts: ['*.example.com', '10.0.0.1', '::1'], certificateDuration: '10m' } },
   { tls: { issuerRef: { name: 'a', kind: 'ClusterIssuer' }, sharedIssuer: true } },
+  { tls: { mode: 'Disabled' } },
+  { allowedNamespaces: [{ name: 'a' }] },
   { awaitRestore: true },
   { failover: { mode: 'Manual', downAfter: '1m30s', replaceAfter: '1h' } },
 ];

@@ -41,7 +41,11 @@ export class OperatorProcess {
         apiVersion: 'matrixkv.io/v1alpha1',
         kind: 'MatrixKVCluster',
         metadata: { name: 'demo' },
-        spec: { version: '0.1.0', data: { replicas: 4, storage: { size: '1Gi' } } },
+        spec: {
+          version: '0.1.0',
+          data: { replicas: 4, storage: { size: '1Gi' } },
+          tls: { mode: 'Disabled' },
+        },
       });
       return '';
     });

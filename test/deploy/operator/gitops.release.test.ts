@@ -67,13 +67,10 @@ async function waitAndFail(t: TestContext): Promise<void> {
   await untilVerdict(s, KINDS.restore, /^InProgress: Job waiting-restore is running/);
   await completeRestore(s);
 
-  // The CRD cannot tell that a spec without TLS does not fit the pods.
-  const labelPod = (mode: string | null): Promise<void> =>
-    s.patch(KINDS.pod, 'demo-data-0', { metadata: { labels: { 'matrixkv.io/tls': mode } } });
-  await labelPod('Require');
-  await change(s, KINDS.cluster, { deletionProtection: false });
-  await untilVerdict(s, KINDS.cluster, /^Failed: spec.tls is missing/);
-  await labelPod(null);
+  // The CRD cannot tell that an unprotected cluster needs a mode for a new version.
+  await change(s, KINDS.cluster, { deletionProtection: false, tls: null, version: '0.2.0' });
+  await untilVerdict(s, KINDS.cluster, /^Failed: the cluster is unprotected/);
+  await change(s, KINDS.cluster, { version: '0.1.0' });
   await untilVerdict(s, KINDS.cluster, /^Current/);
   await change(s, KINDS.cluster, { suspend: true });
   await untilVerdict(s, KINDS.cluster, /^InProgress: spec.suspend/);

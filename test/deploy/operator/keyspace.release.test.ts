@@ -138,19 +138,28 @@ async function waitForRestore(t: TestContext): Promise<void> {
 
 async function reportFullness(t: TestContext): Promise<void> {
   const s = await open(t, 'full');
+  const unprotected = 'Protected False TLSDisabled';
   const conditions = async (): Promise<unknown> => {
     const { status } = await s.get<MatrixKVKeyspace>(KINDS.keyspace, 'full');
     return status?.conditions?.map((one) => `${one.type} ${one.status} ${one.reason}`);
   };
   await s.createCluster(SMALL);
   await s.create(KINDS.keyspace, 'full', { spec: { ...SPEC, quota: '64Ki' } });
-  await s.untilEqual(conditions, ['Ready True Available', 'Full False SpaceAvailable']);
+  await s.untilEqual(conditions, [
+    'Ready True Available',
+    'Full False SpaceAvailable',
+    unprotected,
+  ]);
   const body = JSON.stringify({ key: btoa('a'), value: btoa('v'.repeat(70_000)) });
   const headers = { 'matrixkv-keyspace': 'full' };
   await fetch(`${node().url}/v3/kv/put`, { method: 'POST', body, headers });
-  await s.untilEqual(conditions, ['Ready True Available', 'Full True QuotaFull']);
+  await s.untilEqual(conditions, ['Ready True Available', 'Full True QuotaFull', unprotected]);
   await s.patch(KINDS.keyspace, 'full', { spec: { quota: '1Mi' } });
-  await s.untilEqual(conditions, ['Ready True Available', 'Full False SpaceAvailable']);
+  await s.untilEqual(conditions, [
+    'Ready True Available',
+    'Full False SpaceAvailable',
+    unprotected,
+  ]);
   const events = async () => s.events.filter((reason) => /Full$|^Space/.test(reason));
   await s.untilEqual(events, ['QuotaFull', 'SpaceAvailable']);
 }

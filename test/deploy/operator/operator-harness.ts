@@ -223,10 +223,11 @@ export class Scenario {
     });
   }
 
+  /** TLS is disabled unless the spec has the key `tls`. */
   createCluster(spec: JsonObject = {}): Promise<KubeObject> {
     const data = { replicas: 4, storage: { size: '1Gi' } };
     return this.create(KINDS.cluster, 'demo', {
-      spec: { version: '0.1.0', clusterID: CLUSTER_ID, data, ...spec },
+      spec: { version: '0.1.0', clusterID: CLUSTER_ID, data, tls: { mode: 'Disabled' }, ...spec },
     });
   }
 

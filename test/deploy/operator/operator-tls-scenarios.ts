@@ -43,7 +43,9 @@ export async function enableAndDisableTls(s: Scenario): Promise<void> {
   await s.runCluster(SMALL);
   const before = await templatesOf(s);
 
-  await s.changeSpec({ tls: { networkPolicy: { clients: [{ namespaceSelector: {} }] } } });
+  await s.changeSpec({
+    tls: { mode: 'Require', networkPolicy: { clients: [{ namespaceSelector: {} }] } },
+  });
   await untilRestarts(s, 4);
   await s.untilEqual(() => modesOf(s), ['Require', 'Require']);
   await s.untilReason('AllHealthy');
@@ -62,6 +64,10 @@ export async function enableAndDisableTls(s: Scenario): Promise<void> {
   }
 
   await s.changeSpec({ tls: null });
+  await s.untilReason('AllHealthy');
+  assert.deepEqual([await modesOf(s), restartsIn(s)], [['Require', 'Require'], 4]);
+
+  await s.changeSpec({ tls: { mode: 'Disabled' } });
   await untilRestarts(s, 8);
   await s.untilEqual(async () => (await s.cluster()).status?.tls, undefined);
   await s.untilReason('AllHealthy');

@@ -369,7 +369,7 @@ async function raiseRequests(s: Scenario, t: TestContext): ReturnType<typeof sta
 }
 
 async function createPreviousCluster(s: Scenario): Promise<void> {
-  const { uid = '' } = (await s.createCluster(DELETE)).metadata;
+  const { uid = '' } = (await s.createCluster({ ...DELETE, tls: undefined })).metadata;
   for (const object of await previousObjects(s, uid)) await s.admin.apply(object);
   await untilPodCount(s, 7);
   await s.untilEqual(() => ownerKinds(s), Array(7).fill('StatefulSet'));

@@ -44,6 +44,7 @@ spec:
         - {name: Data, type: integer, jsonPath: .status.data.readyReplicas}
         - {name: Desired, type: integer, jsonPath: .spec.data.replicas}
         - {name: Version, type: string, jsonPath: .status.version}
+        - {name: Protected, type: string, jsonPath: '.status.conditions[?(@.type=="Protected")].status'}
         - {name: TLS, type: string, jsonPath: .status.tls.mode, priority: 1}
         - {name: Operation, type: string, jsonPath: .status.operation.type, priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
@@ -94,9 +95,9 @@ spec:
                 - rule: self.data.replicas >= self.replication
                   fieldPath: .data.replicas
                   message: 'must be at least spec.replication, because each replica of a shard needs its own data node'
-                - rule: "!has(self.allowedNamespaces) || size(self.allowedNamespaces) == 0 || (has(self.tls) && self.tls.mode == 'Require')"
+                - rule: "!has(self.allowedNamespaces) || size(self.allowedNamespaces) == 0 || !has(self.tls) || self.tls.mode == 'Require'"
                   fieldPath: .allowedNamespaces
-                  message: 'needs spec.tls with the mode Require, because no other cluster isolates its keyspaces'
+                  message: 'needs the TLS mode Require, because no other cluster isolates its keyspaces'
               properties:
                 version:
                   type: string
@@ -392,8 +393,9 @@ spec:
                 tls:
                   type: object
                   description: >-
-                    Enables TLS and authentication. With {}, the operator creates a certificate authority and renews all
-                    certificates. Adding or removing it restarts each pod twice, because the nodes pass through Prefer.
+                    TLS and authentication. By default the operator creates a certificate authority and renews all
+                    certificates. Without this field, a new cluster gets the defaults, and a running one keeps its mode.
+                    If that is not Require, it also keeps its version.
                   x-kubernetes-validations:
                     - rule: "!has(self.issuerRef) || self.issuerRef.kind == 'Issuer' || self.sharedIssuer"
                       fieldPath: .sharedIssuer
@@ -410,11 +412,13 @@ spec:
                   properties:
                     mode:
                       type: string
-                      enum: [Require, Prefer]
+                      enum: [Require, Prefer, Disabled]
                       default: Require
                       description: >-
                         Require accepts only TLS and authenticates every client. Prefer also accepts plain text and
                         authenticates nobody: use it while the clients of a running cluster move to TLS and tokens.
+                        With Disabled, anyone who reaches a pod can read and write all keys. A change restarts each pod,
+                        twice if it passes through Prefer.
                     hosts:
                       type: array
                       maxItems: 32
@@ -738,7 +742,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Available, Progressing, Degraded, Stalled while only a person can help, TLSReady for a cluster with TLS, or Restored for an empty or restored one.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Available, Progressing, Degraded, Protected, Stalled while only a person can help, TLSReady for a cluster with TLS, or Restored for an empty or restored one.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration:
                         type: integer

@@ -92,7 +92,7 @@ yes
 
 {{/*
 podLabels replace the chart's labels, except those that a selector needs. The NetworkPolicy of a cluster
-with spec.tls admits the operator by matrixkv.io/operator.
+with TLS admits the operator by matrixkv.io/operator.
 */}}
 {{- define "operator.podLabels" -}}
 {{- $labels := include "operator.labels" . | fromYaml -}}

@@ -42,6 +42,7 @@ spec:
     # Pods with TLS need their cluster's certificate, so the operator creates a PodMonitor for them.
     matchExpressions:
       - {key: matrixkv.io/tls, operator: DoesNotExist}
+      - {key: matrixkv.io/unmonitored, operator: DoesNotExist}
   namespaceSelector:
     {{- if .Values.watchNamespaces }}
     matchNames:
@@ -55,12 +56,6 @@ spec:
       interval: {{ .Values.monitoring.interval }}
       relabelings:
         - {action: keep, sourceLabels: [__meta_kubernetes_pod_container_name], regex: node}
-        {{- if not .Values.test.cluster }}
-        # The temporary cluster of `helm test` would look like an outage when it is deleted.
-        - action: drop
-          sourceLabels: [__meta_kubernetes_namespace, __meta_kubernetes_pod_label_app_kubernetes_io_instance]
-          regex: {{ printf "%s;%s" (include "operator.testNamespace" .) (include "operator.testCluster" .) | quote }}
-        {{- end }}
         - action: replace
           sourceLabels: [__meta_kubernetes_pod_label_app_kubernetes_io_instance]
           targetLabel: matrixkv_cluster

@@ -56,7 +56,7 @@
   resources: [events]
   verbs: [create, patch]
 {{- if include "operator.managesSecrets" . }}
-# Only keyspaces and clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
+# Only keyspaces and clusters with TLS have these objects. The operator reads them by name, and cannot list them.
 - apiGroups: [""]
   resources: [secrets]
   verbs: [get, create, patch, delete]

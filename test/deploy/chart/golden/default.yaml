@@ -103,7 +103,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Only keyspaces and clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
+  # Only keyspaces and clusters with TLS have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
@@ -611,6 +611,15 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list]
+  # The test connects with the operator's certificate.
+  - apiGroups: [""]
+    resources: [configmaps]
+    resourceNames: [test-matrixkv-operator-trust]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [secrets]
+    resourceNames: [test-matrixkv-operator-operator]
+    verbs: [get]
 ---
 # Source: matrixkv-operator/templates/tests/install-check.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -642,7 +651,7 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator-test
     app.kubernetes.io/instance: matrixkv-operator
-    # The NetworkPolicy of a cluster with spec.tls admits the pods of this namespace that have this label.
+    # The NetworkPolicy of a cluster admits the pods of this namespace that have this label.
     app.kubernetes.io/part-of: matrixkv
   annotations:
     helm.sh/hook: test
@@ -671,7 +680,7 @@ spec:
         - --namespace=matrixkv-system
         - --cluster=test-matrixkv-operator
         - --timeout=4m
-        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.2.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"image":{"pullPolicy":"IfNotPresent","pullSecrets":[]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.2.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"replication":1,"version":"0.2.0"}'
+        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.2.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"image":{"pullPolicy":"IfNotPresent","pullSecrets":[]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.2.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"replication":1,"version":"0.2.0"}'
       resources:
         requests: {cpu: 50m, memory: 64Mi}
       securityContext:

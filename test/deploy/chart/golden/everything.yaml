@@ -654,7 +654,7 @@ metadata:
   labels:
     app.kubernetes.io/name: kv-test
     app.kubernetes.io/instance: matrixkv-operator
-    # The NetworkPolicy of a cluster with spec.tls admits the pods of this namespace that have this label.
+    # The NetworkPolicy of a cluster admits the pods of this namespace that have this label.
     app.kubernetes.io/part-of: matrixkv
   annotations:
     helm.sh/hook: test
@@ -686,7 +686,7 @@ spec:
         - --namespace=matrixkv-system
         - --cluster=test-kv
         - --timeout=90s
-        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.2.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"image":{"pullPolicy":"Always","pullSecrets":[{"name":"registry"}]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.2.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"replication":1,"version":"0.2.0-rc.1"}'
+        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.2.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"image":{"pullPolicy":"Always","pullSecrets":[{"name":"registry"}]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.2.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"replication":1,"tls":{"mode":"Disabled"},"version":"0.2.0-rc.1"}'
       resources:
         requests: {cpu: 50m, memory: 64Mi}
       securityContext:

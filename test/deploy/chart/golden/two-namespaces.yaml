@@ -104,7 +104,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Only keyspaces and clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
+  # Only keyspaces and clusters with TLS have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
@@ -187,7 +187,7 @@ rules:
   - apiGroups: [events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Only keyspaces and clusters with spec.tls have these objects. The operator reads them by name, and cannot list them.
+  # Only keyspaces and clusters with TLS have these objects. The operator reads them by name, and cannot list them.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [get, create, patch, delete]
@@ -433,6 +433,7 @@ spec:
     # Pods with TLS need their cluster's certificate, so the operator creates a PodMonitor for them.
     matchExpressions:
       - {key: matrixkv.io/tls, operator: DoesNotExist}
+      - {key: matrixkv.io/unmonitored, operator: DoesNotExist}
   namespaceSelector:
     matchNames:
       - orders
@@ -523,7 +524,7 @@ rules:
     resources: [matrixkvclusters]
     resourceNames: [demo]
     verbs: [get]
-  # If the cluster has spec.tls, the test connects with the operator's certificate.
+  # The test connects with the operator's certificate.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [demo-trust]
@@ -563,7 +564,7 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator-test
     app.kubernetes.io/instance: matrixkv-operator
-    # The NetworkPolicy of a cluster with spec.tls admits the pods of this namespace that have this label.
+    # The NetworkPolicy of a cluster admits the pods of this namespace that have this label.
     app.kubernetes.io/part-of: matrixkv
   annotations:
     helm.sh/hook: test

@@ -26,11 +26,16 @@ prophet: &node
   # The test stores one key, which must succeed even if the Node's disk is nearly full.
   config: {disk-crowded-percent: 97, disk-full-percent: 98, disk-exhausted-percent: 99, ballast: 0}
   template:
+    # Prometheus would report the deletion of this cluster as an outage.
+    metadata: {labels: {matrixkv.io/unmonitored: "true"}}
     spec:
       containers: [{name: node, image: {{ include "operator.image" . | quote }}}]
       {{- include "operator.testPlacement" . | nindent 6 }}
 data: *node
 persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}
+{{- if not (include "operator.managesSecrets" .) }}
+tls: {mode: Disabled}
+{{- end }}
 {{- end }}
 
 {{- $name := printf "%s-test" (include "operator.fullname" .) }}
@@ -69,15 +74,16 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [list]
-  {{- else if include "operator.managesSecrets" . }}
-  # If the cluster has spec.tls, the test connects with the operator's certificate.
+  {{- end }}
+  {{- if include "operator.managesSecrets" . }}
+  # The test connects with the operator's certificate.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [{{ .Values.test.cluster }}-trust]
+    resourceNames: [{{ include "operator.testCluster" . }}-trust]
     verbs: [get]
   - apiGroups: [""]
     resources: [secrets]
-    resourceNames: [{{ .Values.test.cluster }}-operator]
+    resourceNames: [{{ include "operator.testCluster" . }}-operator]
     verbs: [get]
   {{- end }}
 ---
@@ -103,7 +109,7 @@ metadata:
   labels:
     app.kubernetes.io/name: {{ $name }}
     app.kubernetes.io/instance: {{ .Release.Name }}
-    # The NetworkPolicy of a cluster with spec.tls admits the pods of this namespace that have this label.
+    # The NetworkPolicy of a cluster admits the pods of this namespace that have this label.
     app.kubernetes.io/part-of: matrixkv
   annotations:
     helm.sh/hook: test
