@@ -1,5 +1,5 @@
 // The MatrixKV cluster that most scenarios use: `demo` in the namespace `kv`. It is created on
-// demand, and is healthy before and after each scenario.
+// demand, has the default protection, and is healthy before and after each scenario.
 
 import { must } from '../../src/lib/kernel/assert.ts';
 import { until } from '../harness/until.ts';
@@ -16,6 +16,7 @@ import {
   podsOf,
 } from './kubernetes.ts';
 import { killProgram } from './machines.ts';
+import { NodeApi } from './node-api.ts';
 import { readSession } from './session.ts';
 
 export const NAMESPACE = 'kv';
@@ -31,6 +32,8 @@ const POLL_MS = 500;
 /** The timeout for an existing cluster, which should already be healthy. */
 const LOOK_MS = 180_000;
 const MAKE_MS = 180_000;
+
+const nodes = new NodeApi({ namespace: NAMESPACE, cluster: NAME });
 
 export interface Cluster {
   readonly metadata: Meta;
@@ -125,9 +128,9 @@ function manifest(variant: Variant = {}): object {
   };
 }
 
-/** Creates the cluster or restores its spec. Recreates it if it does not become healthy. */
+/** Creates the cluster or restores its spec. Recreates it if it is open or stays unhealthy. */
 export async function wholeDatabase(): Promise<void> {
-  if (await exists(`${CLUSTERS}/${NAME}`)) {
+  if ((await exists(`${CLUSTERS}/${NAME}`)) && (await isProtected())) {
     await apply(manifest());
     const isWhole = await untilWhole(LOOK_MS).then(
       () => true,
@@ -153,11 +156,21 @@ export async function applyDatabase(variant: Variant): Promise<void> {
 
 /** Writes enough to give the cluster at least one shard for each MiB. */
 export async function fill(mebibytes: number): Promise<void> {
-  const program = `for (let n = 0; n < ${mebibytes * 16}; n += 1) {
-    const init = { method: 'PUT', body: require('node:crypto').randomBytes(65536) };
-    while (!(await fetch('http://127.0.0.1:8080/v1/kv/filler-' + n, init)).ok);
-  }`;
-  const node = ['node', '--eval', `(async () => { ${program} })()`];
+  const program = `
+    import { randomBytes } from 'node:crypto';
+    import { once } from 'node:events';
+    import { readFileSync } from 'node:fs';
+    import { request } from 'node:https';
+    const { MKV_ENDPOINT, MKV_TLS_DIR } = process.env;
+    const read = (file) => readFileSync(MKV_TLS_DIR + '/' + file);
+    const init = { method: 'PUT', ca: read('ca.crt'), cert: read('tls.crt'), key: read('tls.key') };
+    for (let n = 0; n < ${mebibytes * 16}; ) {
+      const sent = request(MKV_ENDPOINT + '/v1/kv/filler-' + n, init).end(randomBytes(65536));
+      const { statusCode } = (await once(sent, 'response'))[0].resume();
+      if (statusCode < 300) n += 1;
+      else if (statusCode === 401 || statusCode === 403) throw new Error('HTTP ' + statusCode);
+    }`;
+  const node = ['node', '--input-type=module', '--eval', program];
   await kubectl('exec', '-n', NAMESPACE, `${NAME}-data-0`, '--', ...node);
   await untilWhole(MAKE_MS);
 }
@@ -187,9 +200,19 @@ export function conditionOf({ status }: Cluster, type: string): Condition | unde
   return status?.conditions?.find((condition) => condition.type === type);
 }
 
-/** Queries the database's HTTP API through its Service. */
-export function ask<Answer>(path: string): Promise<Answer> {
-  return look<Answer>(`/api/v1/namespaces/${NAMESPACE}/services/${NAME}:http/proxy${path}`);
+/** Reads `status.tls`, which every release with TLS writes. */
+export async function isProtected(): Promise<boolean> {
+  return (await readCluster()).status?.tls?.mode === 'Require';
+}
+
+/** Queries the HTTP API of a pod that the Service would choose. */
+export async function ask<Answer>(path: string): Promise<Answer> {
+  return await nodes.askAny<Answer>(await dataPods(), path);
+}
+
+export async function askPod<Answer>(name: string, path: string): Promise<Answer> {
+  const pod = await look<Pod>(`/api/v1/namespaces/${NAMESPACE}/pods/${name}`);
+  return await nodes.ask<Answer>(pod, path);
 }
 
 export async function readStores(): Promise<readonly Store[]> {
@@ -278,8 +301,6 @@ async function whatIsMissing(): Promise<string> {
   }
   const idle = (await allPods()).find((pod) => !isReady(pod));
   if (idle !== undefined) return `${idle.metadata.name} is not ready`;
-  // The API server's proxy cannot authenticate to a node, so the operator's verdict must suffice.
-  if (cluster.status?.tls?.mode === 'Require') return '';
   if (cluster.spec.replication !== REPLICATION) return '';
   return await missingReplicas(cluster.spec.data.replicas);
 }

@@ -7,6 +7,8 @@ import { readSession } from './session.ts';
 
 const CALL_MS = 10_000;
 
+type Files = Readonly<Record<string, string>>;
+
 export interface Meta {
   readonly name: string;
   readonly uid: string;
@@ -83,6 +85,17 @@ export async function exists(path: string): Promise<boolean> {
 export async function podsOf(namespace: string, selector: string): Promise<readonly Pod[]> {
   const path = `/api/v1/namespaces/${namespace}/pods?labelSelector=${encodeURIComponent(selector)}`;
   return (await look<{ readonly items: readonly Pod[] }>(path)).items;
+}
+
+export async function readConfigMap(name: string, namespace: string): Promise<Files> {
+  const path = `/api/v1/namespaces/${namespace}/configmaps/${name}`;
+  return (await look<{ readonly data: Files }>(path)).data;
+}
+
+export async function readSecret(name: string, namespace: string): Promise<Files> {
+  const path = `/api/v1/namespaces/${namespace}/secrets/${name}`;
+  const { data } = await look<{ readonly data: Files }>(path);
+  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
 }
 
 function get(

@@ -4,12 +4,13 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Image } from './chart.ts';
-import { NAME, NAMESPACE, untilWhole, wholeDatabase } from './database.ts';
+import { isProtected, NAME, NAMESPACE, untilWhole, wholeDatabase } from './database.ts';
 import { saveEvidence } from './evidence.ts';
-import { LoadPod } from './load-pod.ts';
+import { LoadPod, type LoadPodOptions } from './load-pod.ts';
 import type { MarkersReport } from './markers.ts';
 import { readSession } from './session.ts';
 import { attribute } from './timeline.ts';
+import { ACCESS, authorizeLoad } from './tls-checks.ts';
 
 const HEAL_MS = 240_000;
 
@@ -43,13 +44,27 @@ export async function underLoad(
   const tell = (figure: string): void => context.diagnostic(figure);
   await withEvidence(context, async () => {
     await setUp();
-    const service = `http://${NAME}:8080`;
-    const load = await LoadPod.start({ namespace: NAMESPACE, service, image });
+    const load = await startLoad((await isProtected()) ? 'https' : 'http', { image });
     const start = performance.now();
     await act({ loadMachine: load.machine, tell });
     await untilWhole(HEAL_MS);
     tell(`duration until healthy: ${seconds(performance.now() - start)}`);
     await finishLoad(load, { context, noFailuresAt });
+  });
+}
+
+/** Starts a load on the shared cluster. Over HTTPS it authenticates as its service account. */
+export async function startLoad(
+  scheme: 'http' | 'https',
+  options: Partial<Pick<LoadPodOptions, 'name' | 'image' | 'verifyOptions'>> = {},
+): Promise<LoadPod> {
+  if (scheme === 'https') await authorizeLoad();
+  return await LoadPod.start({
+    namespace: NAMESPACE,
+    service: `${scheme}://${NAME}:8080`,
+    image: readSession().image,
+    ...(scheme === 'https' && { access: ACCESS }),
+    ...options,
   });
 }
 

@@ -1,5 +1,5 @@
 // A Prometheus on this machine that discovers and scrapes the pods of the cluster under test. Pod
-// addresses are not routable from here, so the scrapes go through the API server's pod proxy.
+// addresses are not routable from here, so the scrapes go through the API server.
 
 import { join } from 'node:path';
 import { CHART } from '../deploy/chart/rendered-chart.ts';
@@ -18,8 +18,8 @@ const PROXY_MS = 30_000;
 
 export interface Scraping {
   readonly jobs: readonly PodJob[];
-  /** A local port for each pod, in place of the proxy, which cannot pass a client certificate. */
-  readonly forwards?: ReadonlyMap<string, number>;
+  /** A local port for each pod with TLS, because the proxy cannot pass a client certificate. */
+  readonly forwards: ReadonlyMap<string, number>;
   readonly undo: AsyncDisposableStack;
 }
 
@@ -29,7 +29,7 @@ export async function startPrometheus(
   { jobs, forwards, undo }: Scraping,
 ): Promise<Prometheus> {
   const proxy = await startProxy(undo);
-  const route = forwards === undefined ? throughProxy(proxy) : throughForwards(forwards);
+  const route = [...throughProxy(proxy), ...throughForwards(forwards)];
   const canDiscover = await hasKubernetesSd(program);
   const discovery = async (names: readonly string[]): Promise<object> => {
     if (!canDiscover) return { static_configs: await listTargets(names) };
@@ -65,12 +65,13 @@ function throughProxy(proxy: string): readonly object[] {
 }
 
 function throughForwards(forwards: ReadonlyMap<string, number>): readonly object[] {
-  return [...forwards].map(([pod, port]) => ({
-    source_labels: ['__meta_kubernetes_pod_name'],
-    regex: pod,
-    replacement: `127.0.0.1:${port}`,
-    target_label: '__address__',
-  }));
+  return [...forwards].flatMap(([pod, port]) => {
+    const match = { source_labels: ['__meta_kubernetes_pod_name'], regex: pod };
+    return [
+      { ...match, replacement: `127.0.0.1:${port}`, target_label: '__address__' },
+      { ...match, replacement: '/metrics', target_label: '__metrics_path__' },
+    ];
+  });
 }
 
 /**

@@ -6,26 +6,16 @@ import { type IncomingMessage, request as plainRequest } from 'node:http';
 import { request as tlsRequest } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { TLSSocket } from 'node:tls';
-import { startCommand } from '../harness/started-processes.ts';
-import { NAME, NAMESPACE, untilTrue } from './database.ts';
+import { NAME, NAMESPACE } from './database.ts';
+import { openTunnel } from './node-api.ts';
 
-const FORWARD_MS = 30_000;
 const CALL_MS = 10_000;
 
 /** Resolves with a loopback port that leads to the pod's client port until `undo` runs. */
 export async function forward(pod: string, undo: AsyncDisposableStack): Promise<number> {
-  const command = ['kubectl', 'port-forward', '-n', NAMESPACE, '--address=127.0.0.1'];
-  const process = startCommand([...command, `pod/${pod}`, ':8080']);
-  undo.defer(async () => {
-    process.signal('SIGTERM');
-    await process.ended;
-  });
-  const port = (): string | undefined => /127\.0\.0\.1:(\d+)/.exec(process.output())?.[1];
-  await untilTrue(`${pod} is forwarded`, {
-    withinMs: FORWARD_MS,
-    problem: async () => (port() === undefined ? `a port in "${process.output()}"` : ''),
-  });
-  return Number(port());
+  const { port, close } = await openTunnel(pod, NAMESPACE);
+  undo.defer(close);
+  return port;
 }
 
 export interface Request {

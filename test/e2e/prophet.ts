@@ -1,8 +1,7 @@
 // Prophet's members in the shared cluster, as the database reports them.
 
 import { must } from '../../src/lib/kernel/assert.ts';
-import { ask, NAME, NAMESPACE, untilTrue } from './database.ts';
-import { look } from './kubernetes.ts';
+import { ask, askPod, NAME, untilTrue } from './database.ts';
 
 const CHANGE_MS = 240_000;
 
@@ -30,7 +29,7 @@ export function readReport(): Promise<ClusterReport> {
 
 /** Queries one pod instead of the Service. */
 export function readReportOf(pod: string): Promise<ClusterReport> {
-  return look<ClusterReport>(`/api/v1/namespaces/${NAMESPACE}/pods/${pod}:8080/proxy/v1/cluster`);
+  return askPod<ClusterReport>(pod, '/v1/cluster');
 }
 
 export async function readMember(name: string): Promise<Member> {

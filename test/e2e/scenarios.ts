@@ -4,7 +4,7 @@
 import { fileURLToPath } from 'node:url';
 
 export const SCENARIOS = {
-  install: 'the chart installs, and a new cluster with TLS becomes ready',
+  install: 'the chart installs, and a new cluster is protected',
   'get-started': 'the first page for hosts runs two control planes, and restores one',
   'off-volume': 'a cluster that runs outside its volumes is reported and moved onto them',
   'storage-class': 'a mistyped StorageClass is corrected, and data moves to other volumes',

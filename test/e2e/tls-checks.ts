@@ -1,8 +1,7 @@
 // Checks of the shared cluster while it requires TLS and authentication.
 
 import assert from 'node:assert/strict';
-import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { must } from '../../src/lib/kernel/assert.ts';
@@ -13,13 +12,20 @@ import {
   type PodMonitor,
   podMonitorJobs,
 } from '../deploy/chart/scrape-configs.ts';
-import type { Program } from '../harness/programs.ts';
 import { nameOf } from './chart.ts';
 import { run } from './command.ts';
-import { allPods, mkv, NAME, NAMESPACE, untilTrue } from './database.ts';
-import { apply, exists, kubectl, look, type Pod, readText } from './kubernetes.ts';
-import { startPrometheus } from './pod-prometheus.ts';
-import { forward, getFrom } from './port-forward.ts';
+import { mkv, NAME, NAMESPACE, untilTrue } from './database.ts';
+import {
+  apply,
+  exists,
+  kubectl,
+  look,
+  type Pod,
+  readConfigMap,
+  readSecret,
+  readText,
+} from './kubernetes.ts';
+import { getFrom } from './port-forward.ts';
 import { readSession } from './session.ts';
 
 const AUDIENCE = `matrixkv/${NAME}.${NAMESPACE}`;
@@ -29,17 +35,9 @@ const CORE = `/api/v1/namespaces/${NAMESPACE}`;
 const POD_MONITORS = 'podmonitors.monitoring.coreos.com';
 const WAIT_MS = 90_000;
 
-type Files = Readonly<Record<string, string>>;
-
 export async function readTrust(): Promise<string> {
-  const { data } = await look<{ readonly data: Files }>(`${CORE}/configmaps/${NAME}-trust`);
-  return must(data['ca.crt'], 'The ConfigMap has ca.crt');
-}
-
-export async function readSecret(name: string, namespace = NAMESPACE): Promise<Files> {
-  const path = `/api/v1/namespaces/${namespace}/secrets/${name}`;
-  const { data } = await look<{ readonly data: Files }>(path);
-  return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, atob(value)]));
+  const files = await readConfigMap(`${NAME}-trust`, NAMESPACE);
+  return must(files['ca.crt'], 'The ConfigMap has ca.crt');
 }
 
 /** From the Secret that the operator creates for a MatrixKVKeyspace. */
@@ -54,9 +52,10 @@ export async function readEtcdCredentials(
 
 /** Lets a `LoadPod` with `ACCESS` use the cluster. */
 export async function authorizeLoad(): Promise<void> {
-  await kubectl('create', 'serviceaccount', ACCESS.serviceAccount, '-n', NAMESPACE);
+  if (await exists(`${CORE}/serviceaccounts/${ACCESS.serviceAccount}`)) return;
   const prefixes = ['marker/', 'mkv-verify/'].flatMap((key) => ['--read', key, '--write', key]);
   await mkv('user', 'add', '--service-account', `${NAMESPACE}/load`, '--monitor', ...prefixes);
+  await kubectl('create', 'serviceaccount', ACCESS.serviceAccount, '-n', NAMESPACE);
 }
 
 /** Runs the commands and the pod under "Give an application access", except for the image. */
@@ -144,37 +143,16 @@ export async function readScrapeJobs(mounts: string): Promise<readonly PodJob[]>
   return [...jobsOf(monitor, mounts), ...(await podMonitorJobs())];
 }
 
-/** The operator's PodMonitor scrapes every pod, and the chart's scrapes none of them. */
-export async function checkScrapes(program: Program): Promise<void> {
-  await using undo = new AsyncDisposableStack();
-  const { path: mounts } = undo.use(await mkdtempDisposable(join(tmpdir(), 'matrixkv-mounts-')));
+/** Writes the files that Prometheus mounts into the directory `mounts`. */
+export async function writeMonitorFiles(mounts: string): Promise<void> {
   const objects = {
     [`${NAME}-trust`]: { 'ca.crt': await readTrust() },
-    [`${NAME}-monitor`]: await readSecret(`${NAME}-monitor`),
+    [`${NAME}-monitor`]: await readSecret(`${NAME}-monitor`, NAMESPACE),
   };
   for (const [name, files] of Object.entries(objects)) {
     await mkdir(join(mounts, name));
     for (const [key, text] of Object.entries(files)) await writeFile(join(mounts, name, key), text);
   }
-  const jobs = (await readScrapeJobs(mounts)).map((job) => ({
-    namespaces: [NAMESPACE],
-    config: { ...job.config, scrape_interval: '3s' },
-  }));
-  const pods = (await allPods()).map(({ metadata }) => metadata.name).toSorted();
-  const forwards = new Map<string, number>();
-  for (const pod of pods) forwards.set(pod, await forward(pod, undo));
-  const prometheus = await startPrometheus(program, { jobs, forwards, undo });
-  await untilTrue('Prometheus scrapes every pod once', {
-    withinMs: WAIT_MS,
-    problem: async () => {
-      const targets = await prometheus.query(`up{matrixkv_cluster="${NAME}"}`);
-      assert.deepEqual(
-        targets.map(({ metric, value: [, up] }) => `${metric['instance']} ${up}`).toSorted(),
-        pods.map((pod) => `${pod} 1`),
-      );
-      return '';
-    },
-  });
 }
 
 async function logOfFinished(path: string): Promise<string> {

@@ -15,12 +15,11 @@ import {
   untilTrue,
   untilWhole,
 } from '../database.ts';
-import { kubectl, type Pod } from '../kubernetes.ts';
+import { kubectl, type Pod, readSecret } from '../kubernetes.ts';
 import { killProgram } from '../machines.ts';
 import { killLeader } from '../operator-pods.ts';
 import { step } from '../progress.ts';
 import { noteFault } from '../timeline.ts';
-import { readSecret } from '../tls-checks.ts';
 
 /** Short, so that many certificates expire during a run. */
 export const CERTIFICATE_SECONDS = 1_200;
@@ -138,7 +137,7 @@ async function drain(pod: string): Promise<void> {
 /** The operator reissues the certificates when their lifetime changes. */
 async function renewCertificates(): Promise<void> {
   const read = async (): Promise<string | undefined> =>
-    (await readSecret(`${NAME}-node`))['tls.crt'];
+    (await readSecret(`${NAME}-node`, NAMESPACE))['tls.crt'];
   const old = await read();
   const usual = `${CERTIFICATE_SECONDS}s`;
   const isUsual = (await readCluster()).spec.tls?.certificateDuration === usual;

@@ -146,7 +146,6 @@ async function createCluster(namespace: string, spec: object): Promise<void> {
     spec: {
       version,
       image: { repository },
-      tls: {},
       ...spec,
       prophet: { replicas: 1, ...each },
       data: { replicas: 3, ...each },

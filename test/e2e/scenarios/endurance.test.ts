@@ -45,13 +45,12 @@ import { startPrometheusPod } from '../endurance/prometheus.ts';
 import { HostedControlPlane } from '../hosted-control-plane.ts';
 import { applyKeyspace } from '../keyspaces.ts';
 import { kubectl } from '../kubernetes.ts';
-import { finishLoad, withEvidence } from '../load.ts';
-import { LoadPod } from '../load-pod.ts';
+import { finishLoad, startLoad, withEvidence } from '../load.ts';
 import { killedContainers } from '../machines.ts';
 import { operatorPods } from '../operator-pods.ts';
 import { say, step } from '../progress.ts';
 import { readSession } from '../session.ts';
-import { ACCESS, authorizeLoad, definePodMonitors } from '../tls-checks.ts';
+import { definePodMonitors } from '../tls-checks.ts';
 
 const KEYSPACES = ['red', 'blue'];
 /** Shards split and merge several times in each round. */
@@ -125,7 +124,6 @@ async function setUp(
     await applyKeyspace(name, NAMESPACE, { quota: '512Mi', retention: '0s' });
   }
   await startPrometheusPod(prometheus, undo);
-  await authorizeLoad();
   await createSecrets(NAMESPACE);
   await applyExample('schedule', NAMESPACE, {
     destination: locationOf(s3),
@@ -184,11 +182,7 @@ async function underNativeLoad(context: TestContext, act: () => Promise<void>): 
   // A watched shard merges only after an hour, so the first border separates the markers.
   for (const border of ['mkv-verify/', ...SHARD_BORDERS])
     await mkv('shards', 'split', border, '--timeout=60s');
-  const load = await LoadPod.start({
-    namespace: NAMESPACE,
-    service: `https://${NAME}:8080`,
-    image: readSession().image,
-    access: ACCESS,
+  const load = await startLoad('https', {
     verifyOptions: ['--clients=2', ...WORKLOAD_NAMES.map((name) => `--workload=${name}`)],
   });
   await act();
@@ -223,7 +217,6 @@ async function restoreLastBackup(s3: Seaweed): Promise<void> {
   await applyDatabase({
     prophetPods: 1,
     dataPods: 3,
-    tls: {},
     config: CONFIG,
     cpu: CPU,
     failover: FAILOVER,

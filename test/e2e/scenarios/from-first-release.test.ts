@@ -45,7 +45,8 @@ test('operator and nodes are upgraded from the first release', {
     assert.deepEqual(incarnationsOf(await allPods()), pods);
 
     const { repository, version } = image;
-    tell(await rollOut(() => changeCluster({ version, image: { repository } })));
+    const spec = { version, image: { repository }, tls: { mode: 'Disabled' } };
+    tell(await rollOut(() => changeCluster(spec)));
     const tookMs = await untilTrue(`the cluster version is ${SUPPORTED_CLUSTER_VERSION}`, {
       withinMs: MIGRATE_MS,
       problem: async () => {

@@ -3,10 +3,10 @@
 
 import { test } from 'node:test';
 import {
+  askPod,
   busiestStore,
   DOWN_AFTER_MS,
   machineOf,
-  NAMESPACE,
   readShards,
   readStores,
   type Shard,
@@ -14,7 +14,6 @@ import {
   thinShards,
   untilTrue,
 } from '../database.ts';
-import { look } from '../kubernetes.ts';
 import { seconds, underLoad } from '../load.ts';
 import { startMachine, stopMachine } from '../machines.ts';
 import { needsMachines } from '../session.ts';
@@ -56,8 +55,8 @@ test('a Node fails and returns later', needsMachines(), async (context) => {
 
 /** Lists the shards that a store still holds although they are no longer placed on it. */
 async function staleShards({ id, name }: Store): Promise<string> {
-  const path = `/api/v1/namespaces/${NAMESPACE}/pods/${name}:8080/proxy/v1/shards?local=true`;
-  const held = (await look<{ readonly shards: readonly Shard[] }>(path)).shards;
+  const path = '/v1/shards?local=true';
+  const held = (await askPod<{ readonly shards: readonly Shard[] }>(name, path)).shards;
   const placed = (await readShards())
     .filter(({ replicas }) => replicas.some(({ storeId }) => storeId === id))
     .map((shard) => shard.id);

@@ -1,12 +1,13 @@
 // Prometheus discovers and scrapes every pod, with the labels that the dashboards and alerts need.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
+import { mkdtempDisposable, readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { before, suite, test } from 'node:test';
+import { after, before, suite, test } from 'node:test';
 import { parse } from 'yaml';
 import { CHART } from '../../deploy/chart/rendered-chart.ts';
-import { annotationJob, podMonitorJobs } from '../../deploy/chart/scrape-configs.ts';
+import { annotationJob, type PodJob } from '../../deploy/chart/scrape-configs.ts';
 import { findProgram } from '../../harness/programs.ts';
 import type { Prometheus } from '../../harness/prometheus.ts';
 import { OPERATOR_NAMESPACE, RELEASE } from '../chart.ts';
@@ -14,6 +15,8 @@ import { allPods, NAME, NAMESPACE, untilTrue, wholeDatabase } from '../database.
 import { operatorPods } from '../operator-pods.ts';
 import { hasKubernetesSd } from '../pod-discovery.ts';
 import { RULE_FILE, SCRAPE_INTERVAL, startPrometheus } from '../pod-prometheus.ts';
+import { forward } from '../port-forward.ts';
+import { definePodMonitors, GUIDE, readScrapeJobs, writeMonitorFiles } from '../tls-checks.ts';
 
 const SCRAPES_MS = 90_000;
 const VARIABLES = { $namespace: NAMESPACE, $cluster: NAME, $node: '.*' };
@@ -21,19 +24,34 @@ const VARIABLES = { $namespace: NAMESPACE, $cluster: NAME, $node: '.*' };
 const MAY_BE_PENDING = /Fsync/;
 
 const JOBS = {
-  "the chart's PodMonitors": () => podMonitorJobs(`--set=monitoring.interval=${SCRAPE_INTERVAL}`),
-  "the pods' annotations": async () => [await annotationJob()],
+  'the PodMonitors': readScrapeJobs,
+  "the pods' annotations": annotationJobs,
 };
 
 const program = findProgram('prometheus');
 
 suite('Prometheus monitors a healthy cluster', { skip: program.skip, concurrency: true }, () => {
-  before(() => wholeDatabase());
+  const definitions = new AsyncDisposableStack();
+  before(async () => {
+    await definePodMonitors(definitions);
+    await wholeDatabase();
+  });
+  after(() => definitions.disposeAsync());
 
   for (const [source, readJobs] of Object.entries(JOBS)) {
     test(`through ${source}`, async (context) => {
       await using undo = new AsyncDisposableStack();
-      const prometheus = await startPrometheus(program, { jobs: await readJobs(), undo });
+      const mounts = undo.use(await mkdtempDisposable(join(tmpdir(), 'matrixkv-mounts-'))).path;
+      await writeMonitorFiles(mounts);
+      const jobs = (await readJobs(mounts)).map(({ namespaces, config }) => ({
+        namespaces,
+        config: { ...config, scrape_interval: SCRAPE_INTERVAL },
+      }));
+      const forwards = new Map<string, number>();
+      for (const { metadata } of await allPods()) {
+        forwards.set(metadata.name, await forward(metadata.name, undo));
+      }
+      const prometheus = await startPrometheus(program, { jobs, forwards, undo });
       await eventually('every pod is up', () => assertPodsUp(prometheus));
       await eventually('the dashboards show the cluster', () => assertTiles(prometheus));
       const since = Date.now();
@@ -43,6 +61,26 @@ suite('Prometheus monitors a healthy cluster', { skip: program.skip, concurrency
     });
   }
 });
+
+/** The guide's job for the cluster, and the usual one for all other pods. */
+async function annotationJobs(mounts: string): Promise<readonly PodJob[]> {
+  const [, settings = ''] =
+    /^```yaml\n(scheme: https.*?)^```/ms.exec(await readFile(GUIDE, 'utf8')) ?? [];
+  const { config } = await annotationJob();
+  const source_labels = ['__meta_kubernetes_pod_labelpresent_matrixkv_io_tls'];
+  const rules = (action: string) => [
+    { action, source_labels, regex: 'true' },
+    ...config.relabel_configs,
+  ];
+  const tls = parse(settings.replaceAll('/etc/prometheus', mounts));
+  return [
+    { namespaces: [], config: { ...config, relabel_configs: rules('drop') } },
+    {
+      namespaces: [NAMESPACE],
+      config: { ...config, ...tls, job_name: NAME, relabel_configs: rules('keep') },
+    },
+  ];
+}
 
 function eventually(what: string, check: () => Promise<void>): Promise<number> {
   return untilTrue(what, { withinMs: SCRAPES_MS, problem: () => check().then(() => '') });

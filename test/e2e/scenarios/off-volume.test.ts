@@ -37,7 +37,7 @@ for (const [name, variant] of Object.entries(VARIANTS)) {
     const { image } = readSession();
     context.after(() => installChart(image));
     context.after(deleteDatabase);
-    const setUp = () => installRelease(LEGACY_MERGE_RELEASE, { ...variant, template });
+    const setUp = () => installRelease(LEGACY_MERGE_RELEASE, { ...variant, template, tls: {} });
     await underLoad({ context, setUp }, async ({ tell }) => {
       await installChart(image);
       await untilTrue('the status names the pods', {
@@ -69,7 +69,12 @@ test("a node in a pod creates no store in the image's VOLUME or an emptyDir", as
       name: 'node',
       image: nameOf(readSession().image),
       envFrom: [{ configMapRef: { name: `${NAME}-data` } }],
-      args: ['--name=stray', '--advertise=stray:9080', '--http-advertise=stray:8080'],
+      args: [
+        '--name=stray',
+        '--advertise=stray:9080',
+        '--http-advertise=stray:8080',
+        '--unprotected',
+      ],
       terminationMessagePolicy: 'FallbackToLogsOnError',
       volumeMounts,
     };

@@ -28,10 +28,10 @@ import {
 } from '../database.ts';
 import { HostedControlPlane } from '../hosted-control-plane.ts';
 import { applyKeyspace, untilKeyspaceReady } from '../keyspaces.ts';
-import { apply, kubectl, podsOf, readText } from '../kubernetes.ts';
+import { apply, kubectl, podsOf, readSecret, readText } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
 import { forward } from '../port-forward.ts';
-import { readEtcdCredentials, readSecret } from '../tls-checks.ts';
+import { readEtcdCredentials } from '../tls-checks.ts';
 
 const KEYSPACES = ['tenant', 'neighbor'];
 const TEAM = 'team-a';
@@ -43,7 +43,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
   const s3 = await startS3();
   context.after(() => s3.close());
   await withEvidence(context, async () => {
-    await createDatabase({ prophetPods: 1, dataPods: 3, tls: {} });
+    await createDatabase({ prophetPods: 1, dataPods: 3 });
     await createKeyspaces();
     await createSecrets(NAMESPACE);
     await applyExample('continuous', NAMESPACE, { destination: locationOf(s3) });
@@ -57,7 +57,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
     await untilVerified(NAMESPACE, 'tenant');
     await neighbor.startLoad({ paceMs: 200 });
     await neighbor.untilScaled();
-    const secret = await readSecret('tenant-etcd');
+    const secret = await readSecret('tenant-etcd', NAMESPACE);
 
     await untilCompactorHasRun();
     await fillShop(tenant);
@@ -87,7 +87,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
     await untilControllersWork(tenant);
     await untilShopHas(tenant, objects);
 
-    assert.deepEqual(await readSecret('tenant-etcd'), secret);
+    assert.deepEqual(await readSecret('tenant-etcd', NAMESPACE), secret);
     assert.equal(await tenant.restartsOf('kube-apiserver'), 0);
     const { failures, lastFailure } = await neighbor.finishLoad(context);
     assert.equal(failures, 0, lastFailure);

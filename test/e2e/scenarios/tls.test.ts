@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
-import { findProgram } from '../../harness/programs.ts';
 import { until } from '../../harness/until.ts';
 import {
   allPods,
   changeCluster,
+  conditionOf,
   createDatabase,
   mkv,
   NAME,
@@ -16,45 +16,29 @@ import {
   readCluster,
   untilWhole,
 } from '../database.ts';
-import { exists, kubectl } from '../kubernetes.ts';
-import { finishLoad, seconds, withEvidence } from '../load.ts';
-import { LoadPod } from '../load-pod.ts';
+import { exists, kubectl, readSecret } from '../kubernetes.ts';
+import { finishLoad, seconds, startLoad, withEvidence } from '../load.ts';
+import type { LoadPod } from '../load-pod.ts';
 import { getFrom } from '../port-forward.ts';
 import { incarnationsOf, rollOut } from '../rollout.ts';
-import { readSession } from '../session.ts';
-import {
-  ACCESS,
-  authorizeLoad,
-  checkRejections,
-  checkScrapes,
-  definePodMonitors,
-  followGuide,
-  readSecret,
-  readTrust,
-  runChartTest,
-} from '../tls-checks.ts';
+import { checkRejections, followGuide, readTrust, runChartTest } from '../tls-checks.ts';
 
 const NETWORK_POLICY = `/apis/networking.k8s.io/v1/namespaces/${NAMESPACE}/networkpolicies/${NAME}-nodes`;
 const WAIT_MS = 300_000;
 const REFRESH_MS = 3_000;
 
-const prometheus = findProgram('prometheus');
-
 test('TLS is turned on, rotated and turned off', async (context) => {
-  await using undo = new AsyncDisposableStack();
   await withEvidence(context, async () => {
     let acknowledged = 0;
     const finish = async (load: LoadPod): Promise<void> => {
       acknowledged += await finishLoad(load, { context, noFailuresAt: ['http', 'library'] });
     };
-    await definePodMonitors(undo);
     // Every pod restarts four times. The final count also needs a cluster without earlier keys.
-    await createDatabase({ prophetPods: 1, dataPods: 3 });
+    await createDatabase({ prophetPods: 1, dataPods: 3, tls: { mode: 'Disabled' } });
     const before = await startLoad('http');
     await changeTls(context, { mode: 'Prefer', trustOverlap: '10s' });
 
-    await authorizeLoad();
-    const secure = await startLoad('https');
+    const secure = await startLoad('https', { name: 'load-https' });
     await finish(before);
     await changeTls(context, { mode: 'Require', networkPolicy: { clients: [] } });
 
@@ -64,13 +48,11 @@ test('TLS is turned on, rotated and turned off', async (context) => {
       await Promise.all([followGuide().then(checkRejections), runChartTest(), renewCertificate()]);
     });
     await timed(context, 'new authority', replaceAuthority);
-    if (prometheus.skip) context.diagnostic(prometheus.skip);
-    else await timed(context, 'scrapes', () => checkScrapes(prometheus));
 
     await changeTls(context, { mode: 'Prefer' });
     const after = await startLoad('http');
     await finish(secure);
-    await changeTls(context, null);
+    await changeTls(context, { mode: 'Disabled' });
     assert.ok(!(await exists(NETWORK_POLICY)));
     await finish(after);
     const keys = await mkv('scan', 'marker/', '--keys-only', '--limit=0');
@@ -78,25 +60,17 @@ test('TLS is turned on, rotated and turned off', async (context) => {
   });
 });
 
-function startLoad(scheme: 'http' | 'https'): Promise<LoadPod> {
-  return LoadPod.start({
-    namespace: NAMESPACE,
-    name: `load-${scheme}`,
-    image: readSession().image,
-    service: `${scheme}://${NAME}:8080`,
-    ...(scheme === 'https' ? { access: ACCESS } : {}),
-  });
-}
-
-/** Patches `spec.tls`, or removes it, and waits for the rolling restart. */
+/** Patches `spec.tls`, and waits for the rolling restart. */
 async function changeTls(
   context: TestContext,
-  tls: { readonly mode: string; readonly [field: string]: unknown } | null,
+  tls: { readonly mode: string; readonly [field: string]: unknown },
 ): Promise<void> {
-  const mode = tls?.mode ?? 'Off';
+  const { mode } = tls;
   context.diagnostic(`${mode}: ${await rollOut(() => changeCluster({ tls }))}`);
   await untilWhole(WAIT_MS);
-  assert.equal((await readCluster()).status?.tls?.mode ?? 'Off', mode);
+  const cluster = await readCluster();
+  assert.equal(cluster.status?.tls?.mode ?? 'Disabled', mode);
+  assert.equal(conditionOf(cluster, 'Protected')?.status, mode === 'Require' ? 'True' : 'False');
 }
 
 async function renewCertificate(): Promise<void> {
@@ -134,7 +108,7 @@ async function withoutRestart(tls: object, problem: () => Promise<string>): Prom
 }
 
 async function issuedFingerprint(): Promise<string> {
-  const files = await readSecret(`${NAME}-node`);
+  const files = await readSecret(`${NAME}-node`, NAMESPACE);
   return new X509Certificate(files['tls.crt'] ?? '').fingerprint256;
 }
 
