@@ -54,7 +54,8 @@ async function startKeyspace(): Promise<readonly string[]> {
   for (const [index, host] of hosts.entries())
     await nodes.start(index, '--etcd-listen', `${host}=kube`);
   const urls = hosts.map((host) => `https://${host}`);
-  const access = [`--endpoint=${urls[0]}`, `--tls-dir=${tlsOf('admin')}`, '--timeout=90s'];
+  const endpoint = nodes.url(0).replace('http:', 'https:');
+  const access = [`--endpoint=${endpoint}`, `--tls-dir=${tlsOf('admin')}`, '--timeout=90s'];
   await until({ what: 'the cluster is ready', withinMs: 90_000, pollMs: 500 }, async () => {
     const { code, out, notes } = await runMkv([...access, 'status'], { environment: {} });
     return code === 0 ? '' : out + notes;
