@@ -131,7 +131,7 @@ paths:
           schema: { $ref: '#/components/schemas/LeaseId' }
         - name: keepTtl
           in: query
-          description: The key keeps its TTL or lease. A key that the request creates has neither.
+          description: The key keeps its TTL or lease. An absent key returns 404.
           schema: { type: boolean, default: false }
         - $ref: '#/components/parameters/ifMatch'
         - name: If-None-Match
@@ -2834,7 +2834,7 @@ components:
         lease:
           $ref: '#/components/schemas/LeaseId'
           description: Only for a put. All puts of a batch that name a lease must name the same one.
-        keepTtl: { type: boolean, description: Only for a put. The key keeps its TTL or lease. }
+        keepTtl: { type: boolean, description: Only for a put. The key keeps its TTL or lease. An absent key fails the batch with 404. }
         encoding:
           type: string
           enum: [text, base64]

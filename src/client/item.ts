@@ -38,7 +38,7 @@ export interface LifetimeOptions {
   readonly ttlMs?: number | undefined;
   /** The key is deleted when this lease ends: a lease, or its id. */
   readonly lease?: { readonly id: string } | string | undefined;
-  /** The key keeps its TTL or lease. A key that the put creates has neither. */
+  /** The key keeps its TTL or lease. The put rejects with NOT_FOUND if the key is absent. */
   readonly keepTtl?: boolean | undefined;
 }
 

@@ -250,7 +250,13 @@ class Attempt {
     const key = toBytes(givenKey);
     const name = toMapKey(key);
     // After an earlier write in this transaction, the lifetime to keep is that write's.
-    const kept = (keepTtl && this.#writes.get(name)) || lifetime;
+    const earlier = keepTtl ? this.#writes.get(name) : undefined;
+    if (earlier?.type === 'delete')
+      throw new MatrixError(
+        'NOT_FOUND',
+        'A key that the transaction has deleted has no TTL to keep',
+      );
+    const kept = earlier ?? lifetime;
     this.#writes.set(
       name,
       value === undefined ? { type: 'delete', key } : { ...kept, type: 'put', key, value },

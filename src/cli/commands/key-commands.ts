@@ -61,7 +61,10 @@ export function addKeyCommands(program: Command, context: CommandContext): void 
         .conflicts('ttl'),
     )
     .addOption(
-      new Option('--keep-ttl', 'keep the TTL or lease of the key').conflicts(['ttl', 'lease']),
+      new Option('--keep-ttl', 'keep the TTL or lease of the key, which must exist').conflicts([
+        'ttl',
+        'lease',
+      ]),
     )
     .addOption(keyspaceOption())
     .addHelpText('after', SET_EXAMPLES)

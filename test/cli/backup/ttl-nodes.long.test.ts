@@ -91,7 +91,9 @@ test('the locked writes of a committed batch have their lifetimes in a snapshot'
 test('the locked puts of a committed batch keep their lifetimes in a snapshot', async () => {
   const cluster = await SnapshotCluster.start(['a', 'b', 'c']);
   const { id: lease } = await grant(cluster);
-  await cluster.nodes.settle(batch(cluster, [put('b', { ttlMs: HOUR_MS }), put('c', { lease })]));
+  await cluster.nodes.settle(
+    batch(cluster, [put('a', {}), put('b', { ttlMs: HOUR_MS }), put('c', { lease })]),
+  );
   const keep = { keepTtl: true } as const;
   let isRunning = true;
   const writing = (async () => {

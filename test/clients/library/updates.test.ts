@@ -47,6 +47,36 @@ test('every kind of put can keep a TTL, in a form that an older node rejects', a
   assert.equal(await secondsOf('k'), 5);
 });
 
+test('no kind of put with keepTtl replaces an expired key with a permanent one', async () => {
+  const keep = { keepTtl: true };
+  await cluster.settle(kv.put('gone', '', { ttlMs: 100 }));
+  await cluster.run(1000);
+  const other = { type: 'put', key: 'other', value: '' } as const;
+  const kept = { ...other, key: 'gone', ...keep };
+  const calls: (() => Promise<unknown>)[] = [
+    () => kv.put('gone', '', keep),
+    () => kv.compareAndSet('gone', { version: 0, value: '' }, keep),
+    () => kv.batch([other, kept, { type: 'increment', key: 'count' }]),
+    () => kv.transaction((tx) => tx.put('gone', '', keep)),
+    () => kv.transaction(async (tx) => tx.put('gone', `${await tx.get('gone')}`, keep)),
+    () => kv.transaction((tx) => [tx.delete('gone'), tx.put('gone', '', keep)]),
+  ];
+  for (const call of calls)
+    await assert.rejects(cluster.settle(call()), { code: 'NOT_FOUND', outcome: 'not-applied' });
+
+  // A failed condition of the caller remains a result.
+  await cluster.settle(kv.put('there', ''));
+  const results = await cluster.settle(
+    Promise.all([
+      kv.put('gone', '', { ...keep, onlyIf: { type: 'present' } }),
+      kv.compareAndSet('there', { version: 0, value: '' }, keep),
+      kv.batch([kept, { ...other, onlyIf: { type: 'present' } }]),
+    ]),
+  );
+  assert.ok(results.every(({ applied }) => !applied));
+  assert.deepEqual(await cluster.settle(kv.getMany(['gone', 'other'])), [undefined, undefined]);
+});
+
 test('a watch sees a touch as a put, and then the expiry', async () => {
   await cluster.settle(kv.put('w', 'value'));
   const watch = kv.watch({ key: 'w' });

@@ -82,8 +82,7 @@ export function sessionWeightOf(writes: readonly BatchEntry[], checksRanges = fa
   const weight = Math.floor(writes.reduce((sum, write) => sum + kindOf(write).resultWeight, 1));
   if (writes.length <= SMALL_BATCH_WRITES_MAX) return weight;
   const mayBeRejected =
-    checksRanges ||
-    writes.some((write) => write.type === 'increment' || write.precondition !== undefined);
+    checksRanges || writes.some((write) => isUpdate(write) || write.precondition !== undefined);
   const bytes = writes.length * RESULT_BYTES[mayBeRejected ? 'rejected' : 'applied'];
   return weight + Math.ceil(bytes / RESULT_BYTES_PER_WEIGHT);
 }

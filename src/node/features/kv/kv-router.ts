@@ -38,6 +38,7 @@ import { VersionGate, type VersionGateOptions } from '../../core/routing/version
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
 import { Leases } from './expiry/leases.ts';
 import { LeaseInspector } from './inspection/lease-inspector.ts';
+import { checkKeptKeys, requireKeptKey } from './keys/kept-lifetimes.ts';
 import { BATCH, DELETE, DELETE_RANGE, GET, PUT } from './keys/key-operations.ts';
 import { type RangeLimits, RangeRequests } from './keys/range-requests.ts';
 import type {
@@ -208,6 +209,18 @@ export class KvRouter implements KvService, PlaceService {
     context: CallContext,
   ): Promise<BatchResult> {
     const { writes } = request;
+    if (!writes.some(isUpdate)) return this.#write(request, feature, context);
+    return this.#write({ ...request, writes: writes.map(requireKeptKey) }, feature, context).then(
+      (result) => checkIncrements(writes, checkKeptKeys(writes, result)),
+    );
+  }
+
+  #write(
+    request: Commit,
+    feature: Feature | undefined,
+    context: CallContext,
+  ): Promise<BatchResult> {
+    const { writes } = request;
     const call = withSize(context, bytesOf(writes));
     const attemptsWith = (stamp: SessionStamp): Attempts<BatchResult> =>
       this.#gate.has('crossShardBatch')
@@ -222,8 +235,7 @@ export class KvRouter implements KvService, PlaceService {
         throw error;
       });
     };
-    const written = feature ? this.#gated(feature, call, write) : this.#router.admit(write);
-    return writes.some(isUpdate) ? written.then((all) => checkIncrements(writes, all)) : written;
+    return feature ? this.#gated(feature, call, write) : this.#router.admit(write);
   }
 
   grant(request: GrantRequest, context: CallContext): Promise<Lease> {

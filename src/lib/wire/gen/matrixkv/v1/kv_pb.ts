@@ -177,8 +177,8 @@ export interface PutRequest {
   /** The id of a lease, whose end deletes the key unless it is written again. Excludes `ttl_ms`. */
   lease: string | undefined;
   /**
-   * The key keeps its TTL or lease. Excludes both fields above. Needs cluster version 10, and a node
-   * of an older release ignores it.
+   * The key keeps its TTL or lease, and the put fails with NOT_FOUND if the key is absent. Excludes
+   * both fields above. Needs cluster version 10, and a node of an older release ignores it.
    */
   keepTtl: boolean;
 }
