@@ -20,14 +20,13 @@ import { describeSkippedLeased } from './leased-keys.ts';
 export interface FilterOptions {
   readonly prefix: string;
   readonly keyspace?: string;
-  readonly skipLeased?: boolean;
   readonly dryRun?: boolean;
 }
 
 export class EntryFilter {
   readonly #options: FilterOptions;
   readonly #range: KeyRange;
-  readonly #counts = { accepted: 0, skipped: 0, lease: 0, matrixKvLease: 0, flags: 0, large: 0 };
+  readonly #counts = { accepted: 0, skipped: 0, lease: 0, flags: 0, large: 0 };
   #largestPutBytes = 0;
 
   constructor(options: FilterOptions) {
@@ -43,11 +42,11 @@ export class EntryFilter {
   /** Throws InputError for a chosen entry that no cluster accepts. */
   accept({ key, value, ttlMs, extra }: SourceEntry): boolean {
     if (key.length === 0) throw new InputError('its key is empty');
-    if (!rangeContains(this.#range, key) || (extra === 'lease' && this.#options.skipLeased)) {
+    if (!rangeContains(this.#range, key)) {
       this.#counts.skipped += 1;
       return false;
     }
-    if (extra === 'matrixKvLease') {
+    if (extra === 'lease') {
       this.#counts.skipped += 1;
       this.#counts[extra] += 1;
       return false;
@@ -69,12 +68,10 @@ export class EntryFilter {
   }
 
   warnings(): readonly string[] {
-    const { lease, matrixKvLease, flags, large } = this.#counts;
+    const { lease, flags, large } = this.#counts;
     const limit = formatSize(VALUE_BYTES_DEFAULT);
     return [
-      lease > 0 &&
-        `${counted(lease, 'key')} had a lease in etcd, but will never expire in MatrixKV. --skip-leased omits such keys`,
-      matrixKvLease > 0 && describeSkippedLeased(matrixKvLease),
+      lease > 0 && describeSkippedLeased(lease),
       flags > 0 && `${counted(flags, 'key')} had flags in Consul, which MatrixKV does not store`,
       large > 0 &&
         this.#options.dryRun === true &&

@@ -12,8 +12,8 @@ import { InputError } from './input-error.ts';
 export interface SourceEntry extends Entry {
   /** The line number in JSON Lines, and the entry number in other formats. The first is 1. */
   readonly position: number;
-  /** Metadata of the source that an import cannot store. `lease` means an etcd lease. */
-  readonly extra?: 'lease' | 'matrixKvLease' | 'flags' | undefined;
+  /** Metadata of the source that an import cannot store. */
+  readonly extra?: 'lease' | 'flags' | undefined;
 }
 
 /** Reads the entries of one format from UTF-8. Throws InputError. */
@@ -35,10 +35,12 @@ const VALUE_BYTES_MAX = Math.max(VALUE_BYTES_CEILING, HIGHEST_REQUEST_LIMITS.max
 export const ENTRY_JSON_BYTES_MAX = 6 * (KEY_BYTES_MAX + VALUE_BYTES_MAX) + 1024;
 
 const MATRIXKV_FIELDS = ['key', 'value', 'encoding', 'version', 'ttlMs', 'leased'];
-/** `mkv scan --keyspace` prints these fields. An import ignores them, like `version`. */
+/** `mkv scan --keyspace` prints these fields. An import ignores the revisions. */
 const KEYSPACE_FIELDS = ['createRevision', 'modRevision', 'leaseId'];
 const ETCD_FIELDS = ['key', 'value', 'create_revision', 'mod_revision', 'version', 'lease'];
 const CONSUL_FIELDS = ['key', 'value', 'flags', 'namespace', 'partition'];
+/** Consul's clients mark locks and semaphores so. Like those of the input, they are rounded. */
+const CONSUL_LOCK_FLAGS = [0x2ddccbc058a50c18n, 0xe0f69a2baa414de0n].map(Number);
 const NAME_LENGTH_SHOWN = 40;
 
 export function parseEntryObject(bytes: Uint8Array): JsonObject {
@@ -70,9 +72,13 @@ export function matrixKvEntryOf(object: JsonObject, position: number): SourceEnt
   return { ...entry, ...lifetimeIn(object) };
 }
 
-function lifetimeIn({ ttlMs, leased = false }: JsonObject): Pick<SourceEntry, 'ttlMs' | 'extra'> {
+function lifetimeIn({
+  ttlMs,
+  leased = false,
+  leaseId,
+}: JsonObject): Pick<SourceEntry, 'ttlMs' | 'extra'> {
   if (typeof leased !== 'boolean') throw new InputError('"leased" is neither true nor false');
-  if (leased) return { extra: 'matrixKvLease' };
+  if (leased || isNonZero(leaseId)) return { extra: 'lease' };
   if (ttlMs === undefined) return {};
   if (typeof ttlMs === 'number' && Number.isInteger(ttlMs) && ttlMs >= 1 && ttlMs <= TTL_MS_MAX)
     return { ttlMs };
@@ -89,7 +95,9 @@ export function etcdEntryOf(object: JsonObject, position: number): SourceEntry {
 
 export function consulEntryOf(object: JsonObject, position: number): SourceEntry {
   checkFields(object, CONSUL_FIELDS);
-  const extra = isNonZero(object['flags']) ? 'flags' : undefined;
+  const { flags } = object;
+  const kind = CONSUL_LOCK_FLAGS.includes(Number(flags)) ? 'lease' : 'flags';
+  const extra = isNonZero(flags) ? kind : undefined;
   return { key: textIn(object, 'key'), value: base64In(object, 'value'), position, extra };
 }
 

@@ -41,7 +41,7 @@ export function addImportExportCommands(program: Command, context: CommandContex
         .argParser(parseInteger({ min: 0, max: Number.MAX_SAFE_INTEGER }))
         .default(0),
     )
-    .option('--skip-leased', 'etcd: omit keys that have a lease')
+    .addOption(new Option('--skip-leased', 'the default').hideHelp())
     .option('--allow-empty-values', 'etcd: accept input that looks like that of --keys-only')
     .addHelpText('after', IMPORT_EXAMPLES)
     .action(async (file: string, options: Omit<ImportOptions, 'file' | 'signal'>) => {
@@ -68,7 +68,7 @@ Examples:
 
 const IMPORT_EXAMPLES = `
 An import is not atomic. It overwrites existing keys, and the last line of a repeated key wins.
-With --keep-existing, the first one wins.
+With --keep-existing, the first one wins. Leased keys are skipped.
 
 Examples:
   mkv import all.jsonl --dry-run

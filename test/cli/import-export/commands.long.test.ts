@@ -255,12 +255,22 @@ test('import selects by prefix, keeps existing keys, and writes nothing in a dry
   assert.deepEqual(await stored(), { a1: 'old', a2: 'new' });
 });
 
-test('import warns about leases and flags, and can skip leased keys', async () => {
+test('import skips the leased keys of every format, and warns about flags', async () => {
   const sample = (name: string): string =>
     fileURLToPath(new URL(`samples/${name}.txt`, import.meta.url));
-  const skipping = await mkv(['import', sample('etcd'), '--skip-leased']);
-  assert.deepEqual(skipping, { code: 0, out: 'Imported 6 keys, 1 skipped\n', notes: '' });
+  const notes = 'Warning: Skipped 1 leased key, because a file cannot hold a lease';
+  for (const flags of [[], ['--skip-leased']]) {
+    const result = await mkv(['import', sample('etcd'), ...flags]);
+    assert.deepEqual(result, { code: 0, out: 'Imported 6 keys, 1 skipped\n', notes });
+  }
+  for (const input of [
+    '{"kvs":[{"key":"bG9jaw==","value":"eA==","lease":"-7"}]}',
+    '{"key":"lock","value":"x","modRevision":2,"leaseId":"7b"}\n',
+    '[{"key":"lock","value":"x","version":1,"leased":true}]',
+    '[{"key":"lock","flags":3304740253564472344,"value":""}]',
+    '[{"key":"lock","flags":16210313421097356768,"value":""}]',
+  ])
+    assert.equal((await mkv(['import'], input)).notes, notes, input);
   assert.equal((await stored())['lock'], undefined);
-  assert.match((await mkv(['import', sample('etcd')])).notes, /^Warning: 1 key had a lease/);
   assert.match((await mkv(['import', sample('consul')])).notes, /^Warning: 1 key had flags/);
 });
