@@ -282,7 +282,13 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'node/wiring/metrics',
   ],
   client: ['lib/kernel', 'lib/api', 'lib/collections', 'lib/retry', 'lib/tls', 'lib/wire'],
-  adapters: ['lib/kernel', 'lib/api', 'client/connect.ts', 'client/many-calls.ts'],
+  adapters: [
+    'lib/kernel',
+    'lib/api',
+    'client/connect.ts',
+    'client/many-calls.ts',
+    'client/opt-out.ts',
+  ],
   cli: [
     'lib/auth',
     'lib/etcd-snapshot',

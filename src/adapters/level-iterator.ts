@@ -1,21 +1,14 @@
-// An iterator of abstract-level on a scan of the cluster or of a view. A seek starts a new scan.
+// An iterator of abstract-level. It reads from a cursor, which shows one point in time, or else
+// from a scan of an explicit snapshot or of the current state.
 
 import { AbstractIterator } from 'abstract-level';
-import { type Client, MatrixError } from '../client/connect.ts';
+import type { Client } from '../client/connect.ts';
+import { withOptOut } from '../client/opt-out.ts';
 import type { ScanRequest } from '../lib/api/kv/kv-types.ts';
 import { concatBytes, type KeyRange, keyAfter, rangeContains, view } from '../lib/kernel/bytes.ts';
 import type { CallOrder } from './level-order.ts';
 import { type LevelRange, toStoredRange } from './level-range.ts';
-import {
-  closeView,
-  type Entry,
-  type LevelSnapshot,
-  openView,
-  PAGE_ENTRIES,
-  readPage,
-  type View,
-  viewOf,
-} from './level-snapshot.ts';
+import type { Entry, LevelSnapshot, View } from './level-snapshot.ts';
 
 export interface LevelIteratorOptions extends LevelRange {
   readonly values: boolean;
@@ -26,8 +19,16 @@ interface Source {
   readonly prefix: Uint8Array;
   readonly options: LevelIteratorOptions;
   readonly snapshot: LevelSnapshot | undefined;
-  /** Undefined if the database has no snapshots. */
+  /** True if the database has turned snapshots off. */
+  readonly followsWrites: boolean;
+  /** Set if the iterator shows the point in time of its creation, instead of its first read. */
   readonly order: CallOrder | undefined;
+}
+
+interface Reader {
+  next(): Promise<Entry | undefined>;
+  seek(rest: ScanRequest): void;
+  close?(): Promise<void>;
 }
 
 type Pair = [key: Buffer, value: Buffer];
@@ -35,40 +36,42 @@ type Pair = [key: Buffer, value: Buffer];
 export class LevelIterator<Database> extends AbstractIterator<Database, Uint8Array, Uint8Array> {
   readonly #source: Source;
   readonly #range: KeyRange;
-  readonly #view: Promise<View> | undefined;
-  /** The part of the range to scan. Undefined after a seek outside of the range. */
-  #rest: KeyRange | undefined;
-  /** The current scan. The first read after a seek starts it, and it needs no closing. */
-  #items: AsyncIterator<Entry> | undefined;
+  readonly #reader: Reader;
+  /** Undefined before the first seek. */
+  #isSeekInRange: boolean | undefined;
   /** Rethrown by later reads, which would otherwise mistake a failed scan for the range's end. */
   #failure: unknown;
   /** The number of entries that the first read has asked for. */
   #firstReadSize = 0;
-  #isViewPartial = false;
 
   constructor(database: Database, source: Source) {
     super(database, source.options);
+    const { client, prefix, options, snapshot, followsWrites, order } = source;
     this.#source = source;
-    this.#range = toStoredRange(source.prefix, source.options);
-    this.#rest = this.#range;
-    this.#view = source.snapshot?.view ?? source.order?.read(this.#openView());
+    this.#range = toStoredRange(prefix, options);
+    const scan = this.#scanOf(this.#range);
+    if (snapshot !== undefined || followsWrites) {
+      this.#reader = scanReader(snapshot?.view ?? client, scan);
+      return;
+    }
+    const cursor = client.cursor(scan);
+    this.#reader = cursor;
+    void order?.read(
+      cursor.fix(() => this.#isSeekInRange === undefined && this.#firstReadSize >= scan.limit),
+    );
   }
 
   async _next(): Promise<Pair | undefined> {
     if (this.#failure !== undefined) throw this.#failure;
-    if (this.#rest === undefined) return undefined;
+    if (this.#isSeekInRange === false) return undefined;
     this.#firstReadSize ||= 1;
+    const { prefix, snapshot, followsWrites } = this.#source;
     try {
-      this.#items ??= (this.#view ? await this.#view : this.#source.client).scan(
-        this.#scanOf(this.#rest),
-      );
-      const next = await this.#items.next();
-      if (next.done) return undefined;
-      const { key, value } = next.value;
-      return [view(key).subarray(this.#source.prefix.length), view(value)];
+      const entry = await this.#reader.next();
+      return entry && [view(entry.key).subarray(prefix.length), view(entry.value)];
     } catch (error) {
-      this.#failure = error;
-      throw error;
+      this.#failure = snapshot || followsWrites ? error : withOptOut(error, 'snapshots: false');
+      throw this.#failure;
     }
   }
 
@@ -87,33 +90,34 @@ export class LevelIterator<Database> extends AbstractIterator<Database, Uint8Arr
     const { prefix, options } = this.#source;
     const key = concatBytes(prefix, target);
     const rest = { ...this.#range, ...(options.reverse ? { end: keyAfter(key) } : { start: key }) };
-    this.#rest = rangeContains(this.#range, key) ? rest : undefined;
-    this.#items = undefined;
-    // A partial view ends at the limit. A seek can follow only if its entries failed to decode.
-    this.#failure = this.#isViewPartial
-      ? new MatrixError('SNAPSHOT_GONE', 'The iterator has read up to its limit')
-      : undefined;
+    this.#isSeekInRange = rangeContains(this.#range, key);
+    if (this.#isSeekInRange) this.#reader.seek(this.#scanOf(rest));
+    this.#failure = undefined;
   }
 
   async _close(): Promise<void> {
-    if (this.#source.snapshot === undefined) await closeView(this.#view);
-  }
-
-  /** Covers the whole range for later seeks, unless a pending read will use up the limit. */
-  async #openView(): Promise<View> {
-    const { client } = this.#source;
-    const scan = this.#scanOf(this.#range);
-    const page = scan.limit <= PAGE_ENTRIES ? await readPage(client, scan) : undefined;
-    if (page !== undefined) {
-      if (page.length < scan.limit) return viewOf(page);
-      this.#isViewPartial = this.#rest === this.#range && this.#firstReadSize >= scan.limit;
-      if (this.#isViewPartial) return viewOf(page);
-    }
-    return await openView(client, scan);
+    await this.#reader.close?.();
   }
 
   #scanOf(range: KeyRange): ScanRequest {
     const { reverse, values } = this.#source.options;
     return { ...range, limit: this.limit - this.count, reverse, keysOnly: !values };
   }
+}
+
+/** The first read after a seek starts a scan, which needs no closing. */
+function scanReader(source: Promise<View> | Client, first: ScanRequest): Reader {
+  let scan = first;
+  let items: AsyncIterator<Entry> | undefined;
+  return {
+    async next() {
+      items ??= (await source).scan(scan);
+      const next = await items.next();
+      return next.done ? undefined : next.value;
+    },
+    seek(rest) {
+      scan = rest;
+      items = undefined;
+    },
+  };
 }

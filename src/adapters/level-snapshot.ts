@@ -1,8 +1,8 @@
-// Views of a range at one point in time. A range that fits one page is copied, because a store
-// keeps only 64 snapshots for all clients.
+// The explicit snapshots of a database. One that fits one page is copied, because a store keeps
+// only 64 snapshots for all clients.
 
 import { AbstractSnapshot } from 'abstract-level';
-import { type Client, type Item, MatrixError } from '../client/connect.ts';
+import type { Client, Item } from '../client/connect.ts';
 import type { ScanRequest } from '../lib/api/kv/kv-types.ts';
 import { type KeyRange, rangeContains, toMapKey } from '../lib/kernel/bytes.ts';
 
@@ -15,7 +15,7 @@ export interface View {
   close(): Promise<void>;
 }
 
-export const PAGE_ENTRIES = 1000;
+const PAGE_ENTRIES = 1000;
 const PAGE_BYTES = 2 ** 20;
 
 /** The declared type lacks the options of the constructor. */
@@ -37,40 +37,31 @@ export class LevelSnapshot extends OwnedSnapshot {
     return await this.view.then((view) => view.getMany(keys)).finally(() => this.unref());
   }
 
-  _close(): Promise<void> {
-    return closeView(this.view);
+  async _close(): Promise<void> {
+    // Ignore a failure to open the view, because the reads report it.
+    const view = await this.view.catch(() => undefined);
+    await view?.close();
   }
 }
 
-export async function openView(
-  client: Client,
-  { start, end, keysOnly = false }: KeyRange & { readonly keysOnly?: boolean },
-): Promise<View> {
-  const scan = { start, end, keysOnly, reverse: false, limit: PAGE_ENTRIES };
-  const page = await readPage(client, scan);
-  if (page !== undefined && page.length < PAGE_ENTRIES) return viewOf(page);
-  return await client.snapshot({ start, end });
+export async function openView(client: Client, range: KeyRange): Promise<View> {
+  const page = await readSmallRange(client, range);
+  return page === undefined ? await client.snapshot(range) : viewOf(page);
 }
 
-export async function closeView(opening: Promise<View> | undefined): Promise<void> {
-  // Ignore a failure to open the view, because the reads report it.
-  const view = await opening?.catch(() => undefined);
-  await view?.close();
-}
-
-/** Returns the entries in ascending order, or undefined if they are too large to keep. */
-export async function readPage(client: Client, scan: ScanRequest): Promise<Entry[] | undefined> {
+/** Returns undefined if the entries are too many or too large to keep. */
+async function readSmallRange(client: Client, range: KeyRange): Promise<Entry[] | undefined> {
   const entries: Entry[] = [];
   let bytes = 0;
-  for await (const entry of client.scan({ ...scan, snapshot: true })) {
+  for await (const entry of client.scan({ ...range, limit: PAGE_ENTRIES, snapshot: true })) {
     bytes += entry.key.length + entry.value.length;
     if (bytes > PAGE_BYTES) return undefined;
     entries.push(entry);
   }
-  return scan.reverse ? entries.reverse() : entries;
+  return entries.length < PAGE_ENTRIES ? entries : undefined;
 }
 
-export function viewOf(page: readonly Entry[]): View {
+function viewOf(page: readonly Entry[]): View {
   let byKey: ReadonlyMap<string, Entry> | undefined;
   return {
     getMany(keys) {
@@ -85,20 +76,6 @@ export function viewOf(page: readonly Entry[]): View {
     },
     close: () => Promise.resolve(),
   };
-}
-
-/** Reads any number of keys in the range at one point in time. */
-export async function getAtomically(
-  client: Client,
-  { keys, ...range }: KeyRange & { readonly keys: readonly Uint8Array[] },
-): Promise<readonly (Entry | undefined)[]> {
-  try {
-    return await client.getMany(keys, { atomic: true });
-  } catch (error) {
-    if (MatrixError.from(error).code !== 'TOO_LARGE') throw error;
-  }
-  const snapshot = await client.snapshot(range);
-  return await snapshot.getMany(keys).finally(() => snapshot.close());
 }
 
 function copy({ key, value }: Entry): Entry {

@@ -22,13 +22,17 @@ import { checkNotEmpty, checkPrefix, keyPrefix } from './key-prefix.ts';
 import { LevelIterator, type LevelIteratorOptions } from './level-iterator.ts';
 import { CallOrder } from './level-order.ts';
 import { type LevelRange, toStoredRange } from './level-range.ts';
-import { type Entry, getAtomically, LevelSnapshot, openView } from './level-snapshot.ts';
+import { type Entry, LevelSnapshot, openView } from './level-snapshot.ts';
 
 export type MatrixLevelOptions<Key = string, Value = string> = ConnectionOptions &
   AbstractDatabaseOptions<Key, Value> & {
     /** Entries are stored at `<prefix><name>:<key>`. Default: `level:`. */
     readonly prefix?: string;
-    /** Enables implicit and explicit snapshots. Writes then wait for earlier reads. */
+    /**
+     * By default, an iterator shows the point in time of its first read. With true, each read shows
+     * that of its call, `db.snapshot()` works, and writes wait for earlier reads. With false, an
+     * iterator may show a part of a batch.
+     */
     readonly snapshots?: boolean;
   };
 
@@ -64,7 +68,8 @@ const CLEAR_PAGE_KEYS = 1000;
 export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buffer, Key, Value> {
   readonly #options: ConnectionOptions;
   readonly #prefix: Uint8Array;
-  /** Undefined without snapshots. */
+  readonly #followsWrites: boolean;
+  /** Set with `snapshots: true`. */
   readonly #order: CallOrder | undefined;
   #connection: Connection;
   #opened: Client | undefined;
@@ -80,6 +85,7 @@ export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buf
     super(manifest, withoutOwnOptions(options));
     this.#options = options;
     this.#prefix = utf8(keyPrefix({ prefix, name }));
+    this.#followsWrites = options.snapshots === false;
     this.#order = snapshots ? new CallOrder() : undefined;
     this.#connection = connection;
   }
@@ -174,7 +180,9 @@ export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buf
   /** @internal */
   _iterator(options: LevelIteratorOptions & AbstractReadOptions): LevelIterator<this> {
     const source = { client: this.#client, prefix: this.#prefix, order: this.#order };
-    return new LevelIterator(this, { ...source, options, snapshot: this.#snapshotIn(options) });
+    const snapshot = this.#snapshotIn(options);
+    const followsWrites = this.#followsWrites;
+    return new LevelIterator(this, { ...source, options, snapshot, followsWrites });
   }
 
   /** @internal The snapshot of a sublevel also serves its parent, so it covers the database. */
@@ -194,8 +202,8 @@ export class MatrixLevel<Key = string, Value = string> extends AbstractLevel<Buf
   }
 
   #getCurrent(keys: readonly Uint8Array[]): Promise<readonly (Entry | undefined)[]> {
-    if (this.#order === undefined) return this.#client.getMany(keys);
-    return this.#order.read(getAtomically(this.#client, { ...this.#range, keys }));
+    const reading = this.#client.getMany(keys);
+    return this.#order?.read(reading) ?? reading;
   }
 
   #write(start: () => Promise<unknown>): Promise<unknown> {

@@ -20,6 +20,8 @@ import { SharedTimers } from '../lib/retry/shared-timers.ts';
 import { Calls } from './calls.ts';
 import { toCredentialLoader } from './credential-options.ts';
 import { CredentialCache } from './credentials.ts';
+import { Cursor } from './cursor/cursor.ts';
+import { CursorPool } from './cursor/cursor-pool.ts';
 import { type Election, electionOf } from './election.ts';
 import {
   type LeaseDetails,
@@ -55,19 +57,20 @@ import {
   type Write,
 } from './item.ts';
 import { type GrantOptions, type Lease, Leases, type Renewal } from './lease.ts';
-import { CLIENT_LIMITS, type ClientLimits, deadlineAfter } from './limits.ts';
+import { CLIENT_LIMITS, type ClientLimits } from './limits.ts';
 import { Locks } from './lock/locks.ts';
 import type { Lock, LockOptions } from './lock.ts';
 import { settleAll, settleWrites } from './many-calls.ts';
+import { getAtOnce } from './many-keys.ts';
 import { rejectMisplacedWatchOptions } from './misnamed-fields.ts';
 import { Nodes } from './nodes.ts';
 import type { ClientPorts } from './ports.ts';
-import { needsFallback, type Read, readItems, readRequest } from './reads.ts';
 import {
   batchRequest,
   countRequest,
   deleteRangeRequest,
   getRequest,
+  IDENTIFY_REQUEST,
   incrementRequest,
   placesRequest,
   scanRequest,
@@ -153,10 +156,7 @@ export interface ScanOptions extends CallOptions, ScanFields {
 }
 
 export interface GetManyOptions extends CallOptions {
-  /**
-   * With true, a call beyond 16,384 keys or 4 MiB, or below cluster version 13, rejects. If unset,
-   * such a call reads each key at its own point in time. With false, every call does so.
-   */
+  /** With false, each key is read at its own point in time. Default: true. */
   readonly atomic?: boolean;
 }
 
@@ -179,6 +179,7 @@ export class Client implements AsyncDisposable {
   readonly #forWatches: WatchPorts;
   readonly #locks: Locks;
   readonly #leases: Leases;
+  readonly #cursors: CursorPool;
 
   /** @internal Takes injected dependencies. Applications call `connect`. */
   constructor(ports: ClientPorts, options: ClientOptions, given: Partial<ClientLimits> = {}) {
@@ -208,6 +209,7 @@ export class Client implements AsyncDisposable {
     this.#forWatches = { clock, limits, startTask, starts, polls: new SharedPolls() };
     this.#locks = new Locks({ clock, limits, startTask, send, kv: this });
     this.#leases = new Leases({ clock, limits, startTask, send });
+    this.#cursors = new CursorPool(clock);
   }
 
   /** Resolves when a node has responded. */
@@ -397,33 +399,18 @@ export class Client implements AsyncDisposable {
   }
 
   /**
-   * Reads several keys at one point in time. Returns the items in the order of `keys`, with
+   * Reads any number of keys at one point in time. Returns the items in the order of `keys`, with
    * undefined for a key that does not exist.
    */
   async getMany(
     keys: readonly Bytes[],
     options: GetManyOptions = {},
   ): Promise<readonly (Item | undefined)[]> {
-    const { clock, timeoutMs } = this.#forReads;
     if (!Array.isArray(keys)) throw invalid('getMany takes an array of keys');
     rejectSnapshot('getMany', options);
-    const atomic = toFlag('atomic', options.atomic);
-    if (atomic === false || keys.length < 2)
+    if (toFlag('atomic', options.atomic) === false || keys.length < 2)
       return await settleAll(keys.map((key) => this.get(key, options)));
-    const deadline = deadlineAfter(clock, options.timeoutMs ?? timeoutMs);
-    const copies = keys.map(toBytes);
-    const read: Read = (request) =>
-      this.#calls.send(readRequest({ ...request, noWait: !atomic }), options);
-    try {
-      return await readItems(read, copies);
-    } catch (error) {
-      if (atomic || !needsFallback(error)) throw error;
-      return await this.getMany(copies, {
-        ...options,
-        atomic: false,
-        timeoutMs: deadline - clock.now(),
-      });
-    }
+    return await getAtOnce(this.#forReads, keys.map(toBytes), options);
   }
 
   /** Writes several keys independently. If the call fails, some of them may have been written. */
@@ -530,6 +517,21 @@ export class Client implements AsyncDisposable {
     return electionOf(this, toBytes(key));
   }
 
+  /** @internal Reads a range at one point in time, for an iterator that may never be closed. */
+  cursor(scan: ScanRequest): Cursor {
+    return new Cursor(scan, {
+      pool: this.#cursors,
+      pageItems: this.#forReads.pageItems,
+      readCurrent: (page) => wholePage(this.#forReads, page, {}),
+      openSnapshot: ({ start, end }) => OpenReadSnapshot.open(this.#forReads, { start, end }, {}),
+    });
+  }
+
+  /** @internal Differs between any two clusters, even if they have the same cluster id. */
+  async instanceId(options: CallOptions = {}): Promise<string> {
+    return await this.#calls.send(IDENTIFY_REQUEST, options);
+  }
+
   /** @internal The first keys of the shards that the user may access, in order. May be stale. */
   async shardStarts(options: CallOptions = {}): Promise<readonly Uint8Array[]> {
     const places = await this.#calls.send(placesRequest(toKeyRange({}), 0), options);
@@ -542,6 +544,7 @@ export class Client implements AsyncDisposable {
    */
   close(): Promise<void> {
     this.#locks.close();
+    this.#cursors.close();
     return this.#calls.close();
   }
 

@@ -8,7 +8,7 @@ import {
   readTooLarge,
 } from '../lib/api/kv/reads.ts';
 import { EMPTY } from '../lib/kernel/bytes.ts';
-import { MatrixError } from '../lib/kernel/errors.ts';
+import { hasCode, MatrixError } from '../lib/kernel/errors.ts';
 import { fromGetResponse, fromScanResponse } from '../lib/wire/protobuf/kv-codec.ts';
 import { Item } from './item.ts';
 import { type TypedRequest, unexpected } from './requests.ts';
@@ -43,6 +43,26 @@ export async function readItems(
   if (keys.length === 0) return [];
   const { values } = await read({ keys, ranges: [] });
   return keys.map((key, at) => toItem(key, values[at] ?? unexpected('read')));
+}
+
+/** Reads any number of keys. They show one point in time only if `read` uses a snapshot. */
+export async function readInParts(
+  read: Read,
+  keys: readonly Uint8Array[],
+  partKeys: number,
+): Promise<readonly (Item | undefined)[]> {
+  const items: (Item | undefined)[] = [];
+  let size = partKeys;
+  while (items.length < keys.length) {
+    const part = keys.slice(items.length, items.length + size);
+    try {
+      items.push(...(await readItems(read, part)));
+    } catch (error) {
+      if (part.length < 2 || !hasCode(error, 'TOO_LARGE')) throw error;
+      size = Math.ceil(part.length / 2);
+    }
+  }
+  return items;
 }
 
 export async function readPage(read: Read, scan: ScanRequest): Promise<ScanResult> {

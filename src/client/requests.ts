@@ -117,6 +117,13 @@ export function placesRequest(range: KeyRange, limit: number): TypedRequest<read
   return { case: 'places', value, ...atRange(range), read: ({ places }) => places };
 }
 
+export const IDENTIFY_REQUEST: TypedRequest<string> = {
+  case: 'identify',
+  value: {},
+  ...atKey(EMPTY),
+  read: ({ instanceId }) => instanceId,
+};
+
 export function grantRequest(value: { name: Uint8Array; ttlMs: number }): TypedRequest<LeaseId> {
   return { case: 'grant', value, ...atKey(value.name), read: ({ lease }) => parseLeaseId(lease) };
 }

@@ -15,7 +15,7 @@ import {
   toBytes,
   toScanRequest,
 } from './item.ts';
-import { needsFallback, type Read, readItems, readPage, readRequest } from './reads.ts';
+import { type Read, readInParts, readPage, readRequest } from './reads.ts';
 import { atRange, type TypedRequest } from './requests.ts';
 import { ItemStream, scanPages } from './scan.ts';
 import type { Task } from './task.ts';
@@ -82,14 +82,7 @@ export class OpenReadSnapshot implements Snapshot {
     given: readonly Bytes[],
     options: CallOptions = {},
   ): Promise<readonly (Item | undefined)[]> {
-    const keys = given.map(toBytes);
-    try {
-      if (keys.length <= this.#ports.pageItems) return await readItems(this.#reader(options), keys);
-    } catch (error) {
-      if (keys.length < 2 || !needsFallback(error)) throw error;
-    }
-    const first = await this.getMany(keys.splice(0, keys.length / 2), options);
-    return [...first, ...(await this.getMany(keys, options))];
+    return await readInParts(this.reader(options), given.map(toBytes), this.#ports.pageItems);
   }
 
   scan(options: Range & ScanFields & CallOptions = {}): AsyncIterableIterator<Item> {
@@ -100,12 +93,19 @@ export class OpenReadSnapshot implements Snapshot {
   }
 
   pages(scan: ScanRequest, options: CallOptions): AsyncIterable<readonly Item[]> {
-    const read = this.#reader(options);
+    const read = this.reader(options);
     return scanPages({
       scan,
       pageItems: this.#ports.pageItems,
       fetch: (page) => readPage(read, page),
     });
+  }
+
+  reader(options: CallOptions): Read {
+    return (request) => {
+      if (this.#task.reason !== undefined) throw this.#task.reason;
+      return this.#ports.calls.send(readRequest({ ...request, snapshot: this.#token }), options);
+    };
   }
 
   close(): Promise<void> {
@@ -136,13 +136,6 @@ export class OpenReadSnapshot implements Snapshot {
         .send(this.#request('renewSnapshot'), { deadline: clock.now() + RENEW_MS })
         .catch(() => {});
     }
-  }
-
-  #reader(options: CallOptions): Read {
-    return (request) => {
-      if (this.#task.reason !== undefined) throw this.#task.reason;
-      return this.#ports.calls.send(readRequest({ ...request, snapshot: this.#token }), options);
-    };
   }
 
   #request(name: 'renewSnapshot' | 'closeSnapshot'): TypedRequest<void> {

@@ -145,7 +145,12 @@ export class Node extends CoreNode {
       parts: [this.kv, this.etcd],
       streams: {
         openBudget: () => admission.openPeer(),
-        onClient: clientStreams({ ...clients, kv: this.kv, places: this.kv }),
+        onClient: clientStreams({
+          ...clients,
+          kv: this.kv,
+          places: this.kv,
+          instanceId: async (deadline) => (await prophet.stores({}, deadline)).instanceId,
+        }),
       },
       calls: {
         backup: (request, call) => handleBackupCall(request, backup.participant, call),

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { MatrixLevel } from '../../../src/adapters/level.ts';
 import { type Client, connect, MatrixError } from '../../../src/client/connect.ts';
+import { OpenReadSnapshot } from '../../../src/client/snapshot.ts';
 import { BATCH_WRITES_MAX } from '../../../src/lib/api/kv/batches.ts';
 import { KEY_BYTES_MAX, VALUE_BYTES_DEFAULT } from '../../../src/lib/api/kv/kv-limits.ts';
 import { findFreePorts } from '../../harness/free-ports.ts';
@@ -88,7 +89,7 @@ describe('MatrixLevel', () => {
   test('does not report a failed iterator as finished', async () => {
     const db = new MatrixLevel('failure', { client });
     await db.put('b', '');
-    const iterator = db.keys();
+    const iterator = db.keys({ limit: 9 });
     iterator.seek('a'.repeat(KEY_BYTES_MAX));
     await assert.rejects(iterator.next(), { code: 'TOO_LARGE' });
     await assert.rejects(iterator.next(), { code: 'TOO_LARGE' });
@@ -166,7 +167,7 @@ describe('MatrixLevel', () => {
   test('opens no snapshot if the first read uses up the limit', async (t) => {
     const db = new MatrixLevel('limited', { client, snapshots: true });
     await db.batch(puts(1100));
-    const { mock } = t.mock.method(client, 'snapshot');
+    const { mock } = t.mock.method(OpenReadSnapshot, 'open');
     assert.deepEqual(await db.keys({ reverse: true, limit: 2 }).all(), ['1099', '1098']);
     assert.equal(await db.keys({ limit: 1 }).next(), '0000');
     const undecodable = db.iterator({ limit: 1, valueEncoding: 'json' });
@@ -200,7 +201,7 @@ describe('MatrixLevel', () => {
     await other.close();
   });
 
-  test('rejects snapshots by default, and getSync()', async () => {
+  test('rejects explicit snapshots by default, and getSync()', async () => {
     const db = new MatrixLevel('unsupported', { client });
     await db.open();
     assert.equal(db.supports.implicitSnapshots, false);

@@ -55,7 +55,7 @@ describe('Bad links', { concurrency: true }, () => {
   test('a slow download is fetched once, and so is the call behind it', async (context) => {
     const { kv, relays, direct } = await setUp(context, { ...SLOW, count: 2 });
     await direct.put('key', VALUE);
-    const [large, absent] = await kv.getMany(['key', 'absent']);
+    const [large, absent] = await kv.getMany(['key', 'absent'], { atomic: false });
     assert.deepEqual([large?.text, absent], [VALUE, undefined]);
     assertSentOnce(relays, 'down');
   });

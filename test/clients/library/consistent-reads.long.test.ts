@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Client, Item } from '../../../src/client/connect.ts';
+import { READ_KEYS_MAX } from '../../../src/lib/api/kv/reads.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { pointRange } from '../../../src/node/core/store/shard-access.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
@@ -335,15 +336,44 @@ test('a key expires although transactions keep locking or holding it', async (t)
   }
 });
 
-test('reads beyond 4 MiB are made in parts, unless they must be atomic', async () => {
+test('a getMany beyond the limits of a read sees all of a batch or none of it', async () => {
+  const { kv, other, clock, run, beside } = await start();
+  const large = [...'12345'].map((digit) => `b${digit}`);
+  await run(() => kv.putMany(large.map((key) => [key, new Uint8Array(900_000)])));
+  await beside([(round) => setAll(other, `${round}`)], async () => {
+    for (let round = 0; round < 6; round += 1) {
+      const items = await kv.getMany(['c', ...large, 'a']);
+      assert.equal(items[0]?.text, items.at(-1)?.text);
+      await sleep(clock, round);
+    }
+  });
+  await run(() => Promise.all(Array.from({ length: 64 }, () => other.snapshot())));
+  await assert.rejects(
+    run(() => kv.getMany(large, { timeoutMs: 500 })),
+    /pass atomic: false/,
+  );
+  await run(() => kv.getMany(large, { atomic: false }));
+});
+
+test('a large getMany returns sparse, absent and repeated keys in their order', async () => {
+  const { cluster, run } = await start();
+  const kv = cluster.client('sparse', ['n4'], { scanPage: 20 });
+  const stored = Array.from({ length: 200 }, (_, at) => `b${100 + at}`);
+  await run(() => kv.batch(stored.map((key) => ({ type: 'put', key, value: key }))));
+  const absent = Array.from({ length: READ_KEYS_MAX }, (_, at) => `d${at}`);
+  const keys = ['b299', 'b100', 'b150x', 'b150', 'b200', 'b150'];
+  const found = texts(await run(() => kv.getMany([...keys, ...absent])));
+  assert.deepEqual(found, [
+    ...keys.map((key) => stored.find((one) => one === key)),
+    ...absent.map(() => undefined),
+  ]);
+});
+
+test('reads beyond 4 MiB are made in parts', async () => {
   const { kv, run } = await start();
   const keys = [...'abcde'];
   const value = 'x'.repeat(900_000);
   await run(() => kv.putMany(keys.map((key) => [key, value])));
-  await assert.rejects(
-    run(() => kv.getMany(keys, { atomic: true })),
-    { code: 'TOO_LARGE' },
-  );
   const view = await run(() => kv.snapshot());
   for (const read of [
     () => kv.getMany(keys),
@@ -357,7 +387,7 @@ test('below cluster version 13, earlier calls work without delay and new ones ar
   const { kv, clock, run } = await start({ supportedVersion: 12 });
   const startedAt = clock.now();
   const expected = ['0', '0', '0'];
-  assert.deepEqual(texts(await run(() => kv.getMany(KEYS))), expected);
+  assert.deepEqual(texts(await run(() => kv.getMany(KEYS, { atomic: false }))), expected);
   assert.deepEqual(texts(await run(() => collect(kv.scan()))), expected);
   assert.deepEqual(
     texts(await run(() => kv.transaction((tx) => Promise.all(KEYS.map(tx.get))))),
@@ -366,7 +396,7 @@ test('below cluster version 13, earlier calls work without delay and new ones ar
   assert.ok(clock.now() - startedAt < 1000);
   const options = { timeoutMs: 1000 };
   const calls: (() => Promise<unknown>)[] = [
-    () => kv.getMany(KEYS, { ...options, atomic: true }),
+    () => kv.getMany(KEYS, options),
     () => kv.snapshot(options),
     () => pairs(kv.scan({ ...options, snapshot: true })),
     () => kv.transaction((tx) => pairs(tx.scan()), options),

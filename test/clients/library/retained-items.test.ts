@@ -13,6 +13,7 @@ async function collect(scan: AsyncIterable<Item>): Promise<Item[]> {
 
 test('every item that the client returns owns its bytes', async (context) => {
   const node = await startMemoryNode();
+  node.kv.readsConsistently = true;
   context.after(() => node.close());
   await using kv = await connect({ endpoints: [`127.0.0.1:${node.port}`] });
   await kv.putMany([

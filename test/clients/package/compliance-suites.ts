@@ -39,7 +39,7 @@ const { MatrixLevel } = require('matrixkv/level');
 const test = require('tape');
 
 connect({ endpoints: [process.env.ADDRESS] }).then((client) => {
-  const own = { client, snapshots: process.env.SNAPSHOTS === 'true' };
+  const own = { client, snapshots: { true: true, false: false }[process.env.SNAPSHOTS] };
   let count = 0;
   const name = () => 'db-' + own.snapshots + count++;
   test.onFinish(() => client.close());
@@ -64,7 +64,7 @@ export async function runKeyvSuite({ project, address }: SuiteOptions): Promise<
 
 /** Counts assertions. Throws with the output if one fails. */
 export async function runLevelSuite(
-  options: SuiteOptions & { readonly snapshots: boolean },
+  options: SuiteOptions & { readonly snapshots: boolean | undefined },
 ): Promise<Counts> {
   const { project, address, snapshots } = options;
   const program = join(project, 'level-suite.cjs');

@@ -1,5 +1,5 @@
 // Runs y-leveldb, search-index and quadstore, first on classic-level as the control and then on the
-// installed Level adapter, without and with snapshots.
+// installed Level adapter, with its defaults and with `snapshots: true`.
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ const times = (length, make) => Array.from({ length }, (_, index) => make(index)
 for (const kind of ['classic', 'plain', 'snapshots']) {
   let db;
   function Level(name, options) {
-    const own = { client, prefix: kind + '/', snapshots: kind === 'snapshots' };
+    const own = { client, prefix: kind + '/', snapshots: kind === 'snapshots' || undefined };
     db = kind === 'classic'
       ? new ClassicLevel(join(import.meta.dirname, 'level', name), options)
       : new MatrixLevel(name, { ...options, ...own });
@@ -82,7 +82,8 @@ for (const kind of ['classic', 'plain', 'snapshots']) {
     assert.equal(await count({}), 1500);
     await store.putStream(Readable.from(quads.slice(1500)), { batchSize: 100 });
     await store.multiDel(quads.slice(0, 400));
-    assert.equal(await count({ object: node(1) }), 1300);
+    // It never closes its iterators, and a node keeps only 64 snapshots.
+    for (let query = 0; query < 70; query++) assert.equal(await count({ object: node(1) }), 1300);
     await store.close();
   });
 }

@@ -263,7 +263,7 @@ describe('The packed package', () => {
       await runLevelLibraries({ project: inProject(), address });
     });
 
-    for (const snapshots of [false, true]) {
+    for (const snapshots of [undefined, false, true]) {
       test(`passes all of abstract-level/test with snapshots: ${snapshots}`, async () => {
         const { passed, ...others } = await runLevelSuite({
           project: inProject(),

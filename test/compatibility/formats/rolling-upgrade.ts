@@ -76,7 +76,9 @@ class Load {
   async #readAll(client: Client, prefix: string): Promise<void> {
     const keys = [...this.values.keys()].filter((key) => key.startsWith(prefix)).sort();
     const expected = keys.map((key) => this.values.get(key));
-    for (const items of [await client.getMany(keys), await collect(client.scan({ prefix }))]) {
+    // The oldest releases cannot read several keys at one point in time.
+    const many = await client.getMany(keys, { atomic: false });
+    for (const items of [many, await collect(client.scan({ prefix }))]) {
       const found = items.map((item) => item?.text);
       assert.deepEqual(found, expected, prefix);
     }

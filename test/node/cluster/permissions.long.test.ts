@@ -278,6 +278,7 @@ const OPERATIONS: Readonly<Record<Checked, readonly [Need, StreamRequest]>> = {
   showLease: ['write', { case: 'showLease', value: { lease } }],
   showLock: ['read', { case: 'showLock', value: { name: key } }],
   poll: ['read', { case: 'poll', value: { watch: range } }],
+  identify: ['credentials', { case: 'identify', value: {} }],
   places: ['places', { case: 'places', value: range }],
 };
 

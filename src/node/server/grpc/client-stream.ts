@@ -42,6 +42,7 @@ import { StreamPolls } from './stream-polls.ts';
 
 export interface ClientStreamOptions {
   readonly clusterId: string;
+  readonly instanceId: (deadline: number) => Promise<string | undefined>;
   readonly kv: KvService;
   readonly places: PlaceService;
   readonly access: AccessControl;
@@ -304,6 +305,8 @@ export class ClientStream implements LinkEvents<Uint8Array> {
   /** Serves a request that is not in the table of operations. It may throw synchronously. */
   #performOwn(request: Request, context: KvContext): Promise<object> {
     if (request.case === 'authenticate') return Promise.resolve({});
+    if (request.case === 'identify')
+      return this.#options.instanceId(context.deadline).then((instanceId) => ({ instanceId }));
     if (request.case !== 'places') {
       throw new MatrixError('UNSUPPORTED', 'This node does not support the operation type');
     }
@@ -372,6 +375,6 @@ export class ClientStream implements LinkEvents<Uint8Array> {
 /** The request's row in `OPERATIONS`. Polls, `places` and `authenticate` have none. */
 function operationOf({ case: name }: Request): StreamOperation | undefined {
   if (name === 'poll' || name === 'cancelPoll') return undefined;
-  if (name === 'places' || name === 'authenticate') return undefined;
+  if (name === 'places' || name === 'authenticate' || name === 'identify') return undefined;
   return isPutCase(name) ? 'put' : name;
 }

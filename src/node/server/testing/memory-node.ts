@@ -101,6 +101,7 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
   });
   const streams = {
     clusterId: 'c-1',
+    instanceId: async () => 'instance',
     clock,
     observer: NOOP_OBSERVER,
     limits,

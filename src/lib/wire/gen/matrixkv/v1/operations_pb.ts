@@ -206,6 +206,7 @@ export interface Operation {
     | { case: 'openSnapshot'; value: OpenSnapshotRequest }
     | { case: 'renewSnapshot'; value: RenewSnapshotRequest }
     | { case: 'closeSnapshot'; value: CloseSnapshotRequest }
+    | { case: 'identify'; value: IdentifyRequest }
     | { case: undefined; value?: undefined };
   /** Makes a write safe to retry at any node. A write without a session is not deduplicated. */
   session: Session | undefined;
@@ -240,6 +241,7 @@ export interface OperationInit {
     | { readonly case: 'openSnapshot'; readonly value: OpenSnapshotRequestInit }
     | { readonly case: 'renewSnapshot'; readonly value: RenewSnapshotRequestInit }
     | { readonly case: 'closeSnapshot'; readonly value: CloseSnapshotRequestInit }
+    | { readonly case: 'identify'; readonly value: IdentifyRequestInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
   readonly session?: SessionInit | undefined;
@@ -327,6 +329,9 @@ export function writeOperation(writer: MessageWriter, message: OperationInit): v
       break;
     case 'closeSnapshot':
       writer.message(28, message.request.value, writeCloseSnapshotRequest);
+      break;
+    case 'identify':
+      writer.message(29, message.request.value, writeIdentifyRequest);
       break;
   }
   writer.uint32(2, message.timeoutMs);
@@ -596,6 +601,16 @@ export function readOperation(
           ),
         };
         break;
+      case 29:
+        message.request = {
+          case: 'identify',
+          value: readIdentifyRequest(
+            reader,
+            reader.end(),
+            message.request.case === 'identify' ? message.request.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.session = readSession(reader, reader.end(), message.session);
         break;
@@ -631,6 +646,7 @@ export interface OperationAnswer {
     | { case: 'openSnapshot'; value: OpenSnapshotResponse }
     | { case: 'renewSnapshot'; value: RenewSnapshotResponse }
     | { case: 'closeSnapshot'; value: CloseSnapshotResponse }
+    | { case: 'identify'; value: IdentifyResponse }
     | { case: 'error'; value: Error }
     | { case: undefined; value?: undefined };
 }
@@ -660,6 +676,7 @@ export interface OperationAnswerInit {
     | { readonly case: 'openSnapshot'; readonly value: OpenSnapshotResponseInit }
     | { readonly case: 'renewSnapshot'; readonly value: RenewSnapshotResponseInit }
     | { readonly case: 'closeSnapshot'; readonly value: CloseSnapshotResponseInit }
+    | { readonly case: 'identify'; readonly value: IdentifyResponseInit }
     | { readonly case: 'error'; readonly value: ErrorInit }
     | { readonly case: undefined; readonly value?: undefined }
     | undefined;
@@ -737,6 +754,9 @@ export function writeOperationAnswer(writer: MessageWriter, message: OperationAn
       break;
     case 'closeSnapshot':
       writer.message(28, message.result.value, writeCloseSnapshotResponse);
+      break;
+    case 'identify':
+      writer.message(29, message.result.value, writeIdentifyResponse);
       break;
     case 'error':
       writer.message(15, message.result.value, writeError);
@@ -975,6 +995,16 @@ export function readOperationAnswer(
           ),
         };
         break;
+      case 29:
+        message.result = {
+          case: 'identify',
+          value: readIdentifyResponse(
+            reader,
+            reader.end(),
+            message.result.case === 'identify' ? message.result.value : undefined,
+          ),
+        };
+        break;
       case 15:
         message.result = {
           case: 'error',
@@ -1209,6 +1239,65 @@ export function readPlacesResponse(
   return message;
 }
 
+/** Needs Prophet. Older releases respond with UNSUPPORTED. */
+export interface IdentifyRequest {}
+
+export interface IdentifyRequestInit {}
+
+export const IdentifyRequest: MessageCodec<IdentifyRequestInit, IdentifyRequest> = messageCodec(
+  'matrixkv.v1.IdentifyRequest',
+  { write: writeIdentifyRequest, read: readIdentifyRequest },
+);
+
+export function writeIdentifyRequest(): void {}
+
+export function readIdentifyRequest(
+  reader: MessageReader,
+  end: number,
+  message: IdentifyRequest = {},
+): IdentifyRequest {
+  while (reader.isBefore(end)) {
+    reader.field();
+    reader.skip();
+  }
+  return message;
+}
+
+export interface IdentifyResponse {
+  /** Differs between any two clusters, even if they have the same cluster id. Empty if unknown. */
+  instanceId: string;
+}
+
+export interface IdentifyResponseInit {
+  readonly instanceId?: string | undefined;
+}
+
+export const IdentifyResponse: MessageCodec<IdentifyResponseInit, IdentifyResponse> = messageCodec(
+  'matrixkv.v1.IdentifyResponse',
+  { write: writeIdentifyResponse, read: readIdentifyResponse },
+);
+
+export function writeIdentifyResponse(writer: MessageWriter, message: IdentifyResponseInit): void {
+  writer.string(1, message.instanceId);
+}
+
+export function readIdentifyResponse(
+  reader: MessageReader,
+  end: number,
+  message: IdentifyResponse = { instanceId: '' },
+): IdentifyResponse {
+  while (reader.isBefore(end)) {
+    switch (reader.field()) {
+      case 1:
+        message.instanceId = reader.string();
+        break;
+      default:
+        reader.skip();
+    }
+  }
+  return message;
+}
+
 /**
  * Sets the bearer token for all later operations of the stream, which need not wait for the
  * response. Send it again to replace a token that expires. If the token is invalid, later operations
@@ -1384,7 +1473,7 @@ export function readOperateResponse(
 
 export const OPERATIONS_PROTO: ProtoFile = {
   descriptor:
-    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIrYMCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSOgoLa2VlcGluZ19wdXQYEyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSCmtlZXBpbmdQdXQSPQoJaW5jcmVtZW50GBQgASgLMh0ubWF0cml4a3YudjEuSW5jcmVtZW50UmVxdWVzdEgAUglpbmNyZW1lbnQSMQoFdG91Y2gYFSABKAsyGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3RIAFIFdG91Y2gSQQoLbGlzdF9sZWFzZXMYFiABKAsyHi5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVxdWVzdEgAUgpsaXN0TGVhc2VzEj4KCnNob3dfbGVhc2UYFyABKAsyHS5tYXRyaXhrdi52MS5TaG93TGVhc2VSZXF1ZXN0SABSCXNob3dMZWFzZRI7CglzaG93X2xvY2sYGCABKAsyHC5tYXRyaXhrdi52MS5TaG93TG9ja1JlcXVlc3RIAFIIc2hvd0xvY2sSLgoEcmVhZBgZIAEoCzIYLm1hdHJpeGt2LnYxLlJlYWRSZXF1ZXN0SABSBHJlYWQSRwoNb3Blbl9zbmFwc2hvdBgaIAEoCzIgLm1hdHJpeGt2LnYxLk9wZW5TbmFwc2hvdFJlcXVlc3RIAFIMb3BlblNuYXBzaG90EkoKDnJlbmV3X3NuYXBzaG90GBsgASgLMiEubWF0cml4a3YudjEuUmVuZXdTbmFwc2hvdFJlcXVlc3RIAFINcmVuZXdTbmFwc2hvdBJKCg5jbG9zZV9zbmFwc2hvdBgcIAEoCzIhLm1hdHJpeGt2LnYxLkNsb3NlU25hcHNob3RSZXF1ZXN0SABSDWNsb3NlU25hcHNob3QSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIuEKCg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEj4KCWluY3JlbWVudBgUIAEoCzIeLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlc3BvbnNlSABSCWluY3JlbWVudBIyCgV0b3VjaBgVIAEoCzIaLm1hdHJpeGt2LnYxLlRvdWNoUmVzcG9uc2VIAFIFdG91Y2gSQgoLbGlzdF9sZWFzZXMYFiABKAsyHy5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVzcG9uc2VIAFIKbGlzdExlYXNlcxI/CgpzaG93X2xlYXNlGBcgASgLMh4ubWF0cml4a3YudjEuU2hvd0xlYXNlUmVzcG9uc2VIAFIJc2hvd0xlYXNlEjwKCXNob3dfbG9jaxgYIAEoCzIdLm1hdHJpeGt2LnYxLlNob3dMb2NrUmVzcG9uc2VIAFIIc2hvd0xvY2sSLwoEcmVhZBgZIAEoCzIZLm1hdHJpeGt2LnYxLlJlYWRSZXNwb25zZUgAUgRyZWFkEkgKDW9wZW5fc25hcHNob3QYGiABKAsyIS5tYXRyaXhrdi52MS5PcGVuU25hcHNob3RSZXNwb25zZUgAUgxvcGVuU25hcHNob3QSSwoOcmVuZXdfc25hcHNob3QYGyABKAsyIi5tYXRyaXhrdi52MS5SZW5ld1NuYXBzaG90UmVzcG9uc2VIAFINcmVuZXdTbmFwc2hvdBJLCg5jbG9zZV9zbmFwc2hvdBgcIAEoCzIiLm1hdHJpeGt2LnYxLkNsb3NlU25hcHNob3RSZXNwb25zZUgAUg1jbG9zZVNuYXBzaG90EioKBWVycm9yGA8gASgLMhIubWF0cml4a3YudjEuRXJyb3JIAFIFZXJyb3JCCAoGcmVzdWx0IlcKC1BvbGxSZXF1ZXN0Ei8KBXdhdGNoGAEgASgLMhkubWF0cml4a3YudjEuV2F0Y2hSZXF1ZXN0UgV3YXRjaBIXCgd3YWl0X21zGAIgASgNUgZ3YWl0TXMiIwoRQ2FuY2VsUG9sbFJlcXVlc3QSDgoCaWQYASABKARSAmlkIkkKBVBsYWNlEhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIYCgdhZGRyZXNzGAMgASgJUgdhZGRyZXNzIk0KDVBsYWNlc1JlcXVlc3QSFAoFc3RhcnQYASABKAxSBXN0YXJ0EhAKA2VuZBgCIAEoDFIDZW5kEhQKBWxpbWl0GAMgASgNUgVsaW1pdCI8Cg5QbGFjZXNSZXNwb25zZRIqCgZwbGFjZXMYASADKAsyEi5tYXRyaXhrdi52MS5QbGFjZVIGcGxhY2VzIisKE0F1dGhlbnRpY2F0ZVJlcXVlc3QSFAoFdG9rZW4YASABKAlSBXRva2VuIhYKFEF1dGhlbnRpY2F0ZVJlc3BvbnNlImcKDk9wZXJhdGVSZXF1ZXN0Eh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgpvcGVyYXRpb25zGAIgAygLMhYubWF0cml4a3YudjEuT3BlcmF0aW9uUgpvcGVyYXRpb25zItYBCg9PcGVyYXRlUmVzcG9uc2USHQoKY2x1c3Rlcl9pZBgBIAEoCVIJY2x1c3RlcklkEjYKB2Fuc3dlcnMYAiADKAsyHC5tYXRyaXhrdi52MS5PcGVyYXRpb25BbnN3ZXJSB2Fuc3dlcnMSKgoGcGxhY2VzGAMgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcxIsCg9yZWNlaXZpbmdfYWZ0ZXIYBCABKARIAFIOcmVjZWl2aW5nQWZ0ZXKIAQFCEgoQX3JlY2VpdmluZ19hZnRlcjJWCgpPcGVyYXRpb25zEkgKB09wZXJhdGUSGy5tYXRyaXhrdi52MS5PcGVyYXRlUmVxdWVzdBocLm1hdHJpeGt2LnYxLk9wZXJhdGVSZXNwb25zZSgBMAFCGFoWbWF0cml4a3YvdjE7bWF0cml4a3Z2MWIGcHJvdG8z',
+    'ChxtYXRyaXhrdi92MS9vcGVyYXRpb25zLnByb3RvEgttYXRyaXhrdi52MRoUbWF0cml4a3YvdjEva3YucHJvdG8aF21hdHJpeGt2L3YxL3NoYXJkLnByb3RvIvIMCglPcGVyYXRpb24SDgoCaWQYASABKARSAmlkEh0KCnRpbWVvdXRfbXMYAiABKA1SCXRpbWVvdXRNcxIrCgNnZXQYAyABKAsyFy5tYXRyaXhrdi52MS5HZXRSZXF1ZXN0SABSA2dldBIrCgNwdXQYBCABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSA3B1dBI0CgZkZWxldGUYBSABKAsyGi5tYXRyaXhrdi52MS5EZWxldGVSZXF1ZXN0SABSBmRlbGV0ZRIuCgRzY2FuGAYgASgLMhgubWF0cml4a3YudjEuU2NhblJlcXVlc3RIAFIEc2NhbhIxCgViYXRjaBgHIAEoCzIZLm1hdHJpeGt2LnYxLkJhdGNoUmVxdWVzdEgAUgViYXRjaBIxCgVjb3VudBgIIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgVjb3VudBI0CgZwbGFjZXMYCSABKAsyGi5tYXRyaXhrdi52MS5QbGFjZXNSZXF1ZXN0SABSBnBsYWNlcxJGCgxhdXRoZW50aWNhdGUYCiABKAsyIC5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXF1ZXN0SABSDGF1dGhlbnRpY2F0ZRI8CgxleHBpcmluZ19wdXQYCyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSC2V4cGlyaW5nUHV0EjEKBWdyYW50GAwgASgLMhkubWF0cml4a3YudjEuR3JhbnRSZXF1ZXN0SABSBWdyYW50EjEKBXJlbmV3GA0gASgLMhkubWF0cml4a3YudjEuUmVuZXdSZXF1ZXN0SABSBXJlbmV3EjQKBnJldm9rZRgOIAEoCzIaLm1hdHJpeGt2LnYxLlJldm9rZVJlcXVlc3RIAFIGcmV2b2tlEi4KBHBvbGwYECABKAsyGC5tYXRyaXhrdi52MS5Qb2xsUmVxdWVzdEgAUgRwb2xsEj4KDGRlbGV0ZV9yYW5nZRgRIAEoCzIZLm1hdHJpeGt2LnYxLkNvdW50UmVxdWVzdEgAUgtkZWxldGVSYW5nZRJBCgtjYW5jZWxfcG9sbBgSIAEoCzIeLm1hdHJpeGt2LnYxLkNhbmNlbFBvbGxSZXF1ZXN0SABSCmNhbmNlbFBvbGwSOgoLa2VlcGluZ19wdXQYEyABKAsyFy5tYXRyaXhrdi52MS5QdXRSZXF1ZXN0SABSCmtlZXBpbmdQdXQSPQoJaW5jcmVtZW50GBQgASgLMh0ubWF0cml4a3YudjEuSW5jcmVtZW50UmVxdWVzdEgAUglpbmNyZW1lbnQSMQoFdG91Y2gYFSABKAsyGS5tYXRyaXhrdi52MS5Ub3VjaFJlcXVlc3RIAFIFdG91Y2gSQQoLbGlzdF9sZWFzZXMYFiABKAsyHi5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVxdWVzdEgAUgpsaXN0TGVhc2VzEj4KCnNob3dfbGVhc2UYFyABKAsyHS5tYXRyaXhrdi52MS5TaG93TGVhc2VSZXF1ZXN0SABSCXNob3dMZWFzZRI7CglzaG93X2xvY2sYGCABKAsyHC5tYXRyaXhrdi52MS5TaG93TG9ja1JlcXVlc3RIAFIIc2hvd0xvY2sSLgoEcmVhZBgZIAEoCzIYLm1hdHJpeGt2LnYxLlJlYWRSZXF1ZXN0SABSBHJlYWQSRwoNb3Blbl9zbmFwc2hvdBgaIAEoCzIgLm1hdHJpeGt2LnYxLk9wZW5TbmFwc2hvdFJlcXVlc3RIAFIMb3BlblNuYXBzaG90EkoKDnJlbmV3X3NuYXBzaG90GBsgASgLMiEubWF0cml4a3YudjEuUmVuZXdTbmFwc2hvdFJlcXVlc3RIAFINcmVuZXdTbmFwc2hvdBJKCg5jbG9zZV9zbmFwc2hvdBgcIAEoCzIhLm1hdHJpeGt2LnYxLkNsb3NlU25hcHNob3RSZXF1ZXN0SABSDWNsb3NlU25hcHNob3QSOgoIaWRlbnRpZnkYHSABKAsyHC5tYXRyaXhrdi52MS5JZGVudGlmeVJlcXVlc3RIAFIIaWRlbnRpZnkSMwoHc2Vzc2lvbhgPIAEoCzIULm1hdHJpeGt2LnYxLlNlc3Npb25IAVIHc2Vzc2lvbogBAUIJCgdyZXF1ZXN0QgoKCF9zZXNzaW9uIp4LCg9PcGVyYXRpb25BbnN3ZXISDgoCaWQYASABKARSAmlkEiwKA2dldBgDIAEoCzIYLm1hdHJpeGt2LnYxLkdldFJlc3BvbnNlSABSA2dldBIsCgNwdXQYBCABKAsyGC5tYXRyaXhrdi52MS5QdXRSZXNwb25zZUgAUgNwdXQSNQoGZGVsZXRlGAUgASgLMhsubWF0cml4a3YudjEuRGVsZXRlUmVzcG9uc2VIAFIGZGVsZXRlEi8KBHNjYW4YBiABKAsyGS5tYXRyaXhrdi52MS5TY2FuUmVzcG9uc2VIAFIEc2NhbhIyCgViYXRjaBgHIAEoCzIaLm1hdHJpeGt2LnYxLkJhdGNoUmVzcG9uc2VIAFIFYmF0Y2gSMgoFY291bnQYCCABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSBWNvdW50EjUKBnBsYWNlcxgJIAEoCzIbLm1hdHJpeGt2LnYxLlBsYWNlc1Jlc3BvbnNlSABSBnBsYWNlcxJHCgxhdXRoZW50aWNhdGUYCiABKAsyIS5tYXRyaXhrdi52MS5BdXRoZW50aWNhdGVSZXNwb25zZUgAUgxhdXRoZW50aWNhdGUSMgoFZ3JhbnQYDCABKAsyGi5tYXRyaXhrdi52MS5HcmFudFJlc3BvbnNlSABSBWdyYW50EjIKBXJlbmV3GA0gASgLMhoubWF0cml4a3YudjEuUmVuZXdSZXNwb25zZUgAUgVyZW5ldxI1CgZyZXZva2UYDiABKAsyGy5tYXRyaXhrdi52MS5SZXZva2VSZXNwb25zZUgAUgZyZXZva2USMAoEcG9sbBgQIAEoCzIaLm1hdHJpeGt2LnYxLldhdGNoUmVzcG9uc2VIAFIEcG9sbBI/CgxkZWxldGVfcmFuZ2UYESABKAsyGi5tYXRyaXhrdi52MS5Db3VudFJlc3BvbnNlSABSC2RlbGV0ZVJhbmdlEj4KCWluY3JlbWVudBgUIAEoCzIeLm1hdHJpeGt2LnYxLkluY3JlbWVudFJlc3BvbnNlSABSCWluY3JlbWVudBIyCgV0b3VjaBgVIAEoCzIaLm1hdHJpeGt2LnYxLlRvdWNoUmVzcG9uc2VIAFIFdG91Y2gSQgoLbGlzdF9sZWFzZXMYFiABKAsyHy5tYXRyaXhrdi52MS5MaXN0TGVhc2VzUmVzcG9uc2VIAFIKbGlzdExlYXNlcxI/CgpzaG93X2xlYXNlGBcgASgLMh4ubWF0cml4a3YudjEuU2hvd0xlYXNlUmVzcG9uc2VIAFIJc2hvd0xlYXNlEjwKCXNob3dfbG9jaxgYIAEoCzIdLm1hdHJpeGt2LnYxLlNob3dMb2NrUmVzcG9uc2VIAFIIc2hvd0xvY2sSLwoEcmVhZBgZIAEoCzIZLm1hdHJpeGt2LnYxLlJlYWRSZXNwb25zZUgAUgRyZWFkEkgKDW9wZW5fc25hcHNob3QYGiABKAsyIS5tYXRyaXhrdi52MS5PcGVuU25hcHNob3RSZXNwb25zZUgAUgxvcGVuU25hcHNob3QSSwoOcmVuZXdfc25hcHNob3QYGyABKAsyIi5tYXRyaXhrdi52MS5SZW5ld1NuYXBzaG90UmVzcG9uc2VIAFINcmVuZXdTbmFwc2hvdBJLCg5jbG9zZV9zbmFwc2hvdBgcIAEoCzIiLm1hdHJpeGt2LnYxLkNsb3NlU25hcHNob3RSZXNwb25zZUgAUg1jbG9zZVNuYXBzaG90EjsKCGlkZW50aWZ5GB0gASgLMh0ubWF0cml4a3YudjEuSWRlbnRpZnlSZXNwb25zZUgAUghpZGVudGlmeRIqCgVlcnJvchgPIAEoCzISLm1hdHJpeGt2LnYxLkVycm9ySABSBWVycm9yQggKBnJlc3VsdCJXCgtQb2xsUmVxdWVzdBIvCgV3YXRjaBgBIAEoCzIZLm1hdHJpeGt2LnYxLldhdGNoUmVxdWVzdFIFd2F0Y2gSFwoHd2FpdF9tcxgCIAEoDVIGd2FpdE1zIiMKEUNhbmNlbFBvbGxSZXF1ZXN0Eg4KAmlkGAEgASgEUgJpZCJJCgVQbGFjZRIUCgVzdGFydBgBIAEoDFIFc3RhcnQSEAoDZW5kGAIgASgMUgNlbmQSGAoHYWRkcmVzcxgDIAEoCVIHYWRkcmVzcyJNCg1QbGFjZXNSZXF1ZXN0EhQKBXN0YXJ0GAEgASgMUgVzdGFydBIQCgNlbmQYAiABKAxSA2VuZBIUCgVsaW1pdBgDIAEoDVIFbGltaXQiPAoOUGxhY2VzUmVzcG9uc2USKgoGcGxhY2VzGAEgAygLMhIubWF0cml4a3YudjEuUGxhY2VSBnBsYWNlcyIRCg9JZGVudGlmeVJlcXVlc3QiMwoQSWRlbnRpZnlSZXNwb25zZRIfCgtpbnN0YW5jZV9pZBgBIAEoCVIKaW5zdGFuY2VJZCIrChNBdXRoZW50aWNhdGVSZXF1ZXN0EhQKBXRva2VuGAEgASgJUgV0b2tlbiIWChRBdXRoZW50aWNhdGVSZXNwb25zZSJnCg5PcGVyYXRlUmVxdWVzdBIdCgpjbHVzdGVyX2lkGAEgASgJUgljbHVzdGVySWQSNgoKb3BlcmF0aW9ucxgCIAMoCzIWLm1hdHJpeGt2LnYxLk9wZXJhdGlvblIKb3BlcmF0aW9ucyLWAQoPT3BlcmF0ZVJlc3BvbnNlEh0KCmNsdXN0ZXJfaWQYASABKAlSCWNsdXN0ZXJJZBI2CgdhbnN3ZXJzGAIgAygLMhwubWF0cml4a3YudjEuT3BlcmF0aW9uQW5zd2VyUgdhbnN3ZXJzEioKBnBsYWNlcxgDIAMoCzISLm1hdHJpeGt2LnYxLlBsYWNlUgZwbGFjZXMSLAoPcmVjZWl2aW5nX2FmdGVyGAQgASgESABSDnJlY2VpdmluZ0FmdGVyiAEBQhIKEF9yZWNlaXZpbmdfYWZ0ZXIyVgoKT3BlcmF0aW9ucxJICgdPcGVyYXRlEhsubWF0cml4a3YudjEuT3BlcmF0ZVJlcXVlc3QaHC5tYXRyaXhrdi52MS5PcGVyYXRlUmVzcG9uc2UoATABQhhaFm1hdHJpeGt2L3YxO21hdHJpeGt2djFiBnByb3RvMw==',
   imports: [KV_PROTO, SHARD_PROTO],
 };
 
