@@ -3,6 +3,7 @@
 
 import { EventEmitter } from 'node:events';
 import { inspect } from 'node:util';
+import type { Item } from '../client/connect.ts';
 import { settleWrites } from '../client/many-calls.ts';
 import { TTL_MS_MAX } from '../lib/api/kv/kv-limits.ts';
 import { invalid, MatrixError } from '../lib/kernel/errors.ts';
@@ -26,7 +27,7 @@ interface Entry {
 /** The keys of cacheable-request, the cache of got, with or without a namespace. */
 const HTTP_CACHE_KEY = /(?:^|:)[A-Z]+:https?:\/\//;
 
-const SHARED = 'Keyvs with different namespaces share a store: give each its own KeyvMatrix';
+const SHARED = 'Several Keyvs share a store: give each its own KeyvMatrix';
 
 /** Use it as `new Keyv({ store })`. Each Keyv needs its own store. Stores can share a client. */
 export class KeyvMatrix extends EventEmitter {
@@ -39,6 +40,8 @@ export class KeyvMatrix extends EventEmitter {
   #forwardersMax: number | undefined;
   /** Whether the last written key started with the namespace, as Keyv 5's do by default. */
   #hasNamespaceInKeys = false;
+  /** Whether the namespace was just read, as a Keyv 6 does before it adds its listener. */
+  #wasNamespaceRead = false;
   /** The namespaces of the Keyvs that used this store before the latest one. */
   readonly #earlier: string[] = [];
 
@@ -49,12 +52,17 @@ export class KeyvMatrix extends EventEmitter {
     const { prefix = 'keyv:' } = options;
     checkPrefix(prefix);
     this.#prefix = prefix;
+    this.on('newListener', (event, listener) => this.#checkListener(event, listener));
   }
 
   /** Keyv assigns the namespace. Keyv 6 does so only if this property exists. */
   get namespace(): string | undefined {
     // Keyv 6 calls this getter just before it adds its listener, and may never call the setter.
     this.#forwardersMax ??= this.#forwarders + 1;
+    this.#wasNamespaceRead = true;
+    queueMicrotask(() => {
+      this.#wasNamespaceRead = false;
+    });
     return this.#namespace;
   }
 
@@ -63,6 +71,7 @@ export class KeyvMatrix extends EventEmitter {
    * compliance suite needs one exception: keys that start with their namespace identify the Keyv.
    */
   set namespace(namespace: string | undefined) {
+    this.#wasNamespaceRead = false;
     this.#forwardersMax ??= Math.max(1, this.#forwarders);
     const current = this.#namespace ?? '';
     if (this.#forwarders > this.#forwardersMax && (namespace ?? '') !== current) {
@@ -86,7 +95,7 @@ export class KeyvMatrix extends EventEmitter {
 
   getMany<Value = string>(keys: readonly string[]): Promise<(Value | undefined)[]>;
   async getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
-    return await Promise.all(keys.map((key) => this.#read(key)));
+    return (await this.#readMany(keys)).map((item) => item && decodeValue(item));
   }
 
   async has(key: string): Promise<boolean> {
@@ -94,7 +103,7 @@ export class KeyvMatrix extends EventEmitter {
   }
 
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
-    return await Promise.all(keys.map((key) => this.has(key)));
+    return (await this.#readMany(keys)).map((item) => item !== undefined);
   }
 
   async set(key: string, value: string, ttl?: number | string): Promise<boolean> {
@@ -160,9 +169,19 @@ export class KeyvMatrix extends EventEmitter {
     await this.#connection.close();
   }
 
-  /** Counts the listeners that re-emit errors. Each Keyv adds one, and leaves no other trace. */
+  /**
+   * Rejects a second Keyv 6, because one without a namespace would adopt the entries of the first,
+   * and it does not reveal beforehand whether it has one.
+   */
+  #checkListener(event: string | symbol, listener: unknown): void {
+    const isKeyv6 = this.#wasNamespaceRead && event === 'error' && isForwarder(listener);
+    this.#wasNamespaceRead = false;
+    if (isKeyv6 && this.#namespace && this.#forwarders >= (this.#forwardersMax ?? 1))
+      throw invalid(SHARED);
+  }
+
   get #forwarders(): number {
-    return this.listeners('error').filter((listener) => String(listener).includes('.emit(')).length;
+    return this.listeners('error').filter(isForwarder).length;
   }
 
   /** Callers must read this before any `await`, because the namespace may change. */
@@ -195,6 +214,17 @@ export class KeyvMatrix extends EventEmitter {
     const item = await client.get(stored);
     return item && decodeValue(item);
   }
+
+  async #readMany(keys: readonly string[]): Promise<readonly (Item | undefined)[]> {
+    const stored = keys.map((key) => this.#stored(key));
+    const client = await this.#connection.client();
+    return await client.getMany(stored);
+  }
+}
+
+/** Whether a listener re-emits errors. Each Keyv adds one, and leaves no other trace. */
+function isForwarder(listener: unknown): boolean {
+  return String(listener).includes('.emit(');
 }
 
 /**

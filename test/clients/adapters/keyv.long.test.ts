@@ -103,13 +103,29 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
       }
     });
 
+    test('rejects a second Keyv 6 without a namespace, also after a write', async () => {
+      const store = new KeyvMatrix({ client, prefix: 'adopted/' });
+      const first = new Keyv({ store, namespace: 'first' });
+      assert.throws(() => new Keyv6({ store }), { code: 'INVALID_ARGUMENT' });
+      await first.set('key', 'own');
+      assert.throws(() => new Keyv6({ store }), { code: 'INVALID_ARGUMENT' });
+      assert.equal(await first.get('key'), 'own');
+    });
+
+    test('reads several keys at one point in time', async (t) => {
+      const { keyv } = open('moment');
+      const { mock } = t.mock.method(client, 'getMany');
+      await Promise.all([keyv.getMany(['a', 'z']), keyv.hasMany(['a', 'z'])]);
+      assert.equal(mock.callCount(), 2);
+    });
+
     test('lets the namespace change until a second Keyv shares it', () => {
       const store = new KeyvMatrix({ client });
       store.on('error', (error) => process.emit('warning', error));
       const first = new Keyv({ store, namespace: 'old' });
       store.on('error', (error) => assert.fail(error));
       first.namespace = 'new';
-      const second = new Keyv({ store, namespace: 'new' });
+      const second = new Keyv5({ store, namespace: 'new' });
       assert.throws(() => Object.assign(second, { namespace: 'other' }), {
         code: 'INVALID_ARGUMENT',
       });
