@@ -9,6 +9,8 @@ export interface Keys {
   scan(options: KeyRange & ScanOptions): AsyncIterable<StoredKey>;
   batch(writes: readonly Put[]): Promise<PutResults>;
   shardStarts(call: CallOptions): Promise<readonly Uint8Array[]>;
+  /** A keyspace has none. */
+  instanceId?(call: CallOptions): Promise<string>;
 }
 
 /** Only a key of a keyspace has the fields that `Item` lacks. */

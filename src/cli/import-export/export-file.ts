@@ -9,6 +9,7 @@ import { compareBytes } from '../../lib/kernel/bytes.ts';
 import { ignoring } from '../../lib/kernel/error-text.ts';
 import { usageError } from '../exit-codes.ts';
 import { type FileLock, tryLockFile } from '../file-lock.ts';
+import { readOrigin, removeOrigin, writeOrigin } from './export-origin.ts';
 import { InputError } from './input-error.ts';
 import { JsonLinesReader } from './json-lines.ts';
 
@@ -16,7 +17,9 @@ export interface ExportFileOptions {
   readonly path: string;
   readonly prefix: string;
   readonly keyspace?: string;
-  readonly snapshot?: boolean;
+  /** Undefined for a keyspace, and if the cluster has not identified itself. */
+  readonly instanceId: string | undefined;
+  readonly snapshot: boolean;
   readonly resume?: boolean;
   readonly force?: boolean;
 }
@@ -74,6 +77,11 @@ export class ExportFile implements AsyncDisposable {
     return partialPathOf(this.#options);
   }
 
+  /** If false, the file is deleted after a failure, because no later run could continue it. */
+  get isResumable(): boolean {
+    return this.#options.instanceId !== undefined;
+  }
+
   append(text: string): Promise<void> {
     return this.#handle.appendFile(text);
   }
@@ -85,46 +93,61 @@ export class ExportFile implements AsyncDisposable {
     // Check again, because another file may have appeared at the path during the export.
     await checkReplaceable(this.#options);
     await rename(this.partialPath, this.#options.path);
+    await removeOrigin(this.partialPath);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     try {
       await this.#handle.close();
-      if (!isResumable(this.#options)) await rm(this.partialPath, { force: true });
+      if (!this.isResumable) await rm(this.partialPath, { force: true });
     } finally {
       await this.#lock.release();
     }
   }
 }
 
-/** False for a point-in-time export, which a later run cannot continue. Its file is deleted. */
-export function isResumable({ keyspace, snapshot }: Omit<ExportFileOptions, 'path'>): boolean {
-  return keyspace === undefined && snapshot !== true;
+async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
+  const { instanceId, snapshot, resume = false } = options;
+  const partial = partialPathOf(options);
+  await (resume ? checkResumable(partial, options) : checkDiscardable(partial, options));
+  // The point in time of the earlier lines is gone, so a snapshot cannot keep them.
+  const continues = resume && !snapshot;
+  if (!continues) await rm(partial, { force: true });
+  const earlier = continues ? await cutToCompleteLines(partial) : NO_EARLIER_PART;
+  if (instanceId === undefined) await removeOrigin(partial);
+  else await writeOrigin(partial, { instanceId, isSnapshot: snapshot });
+  return { handle: await open(partial, continues ? 'a' : 'ax', OWNER_ONLY), earlier };
 }
 
-async function openPartial(options: ExportFileOptions): Promise<OpenPartial> {
-  const { resume = false, force = false } = options;
-  const partial = partialPathOf(options);
-  const hasPartial = (await statsOf(partial)) !== undefined;
-  if (resume && !hasPartial) {
+async function checkResumable(partial: string, options: ExportFileOptions): Promise<void> {
+  if ((await statsOf(partial)) === undefined) {
     const text = `There is no incomplete export with this prefix to resume: ${partial} does not exist`;
     throw usageError(text);
   }
-  if (hasPartial && !resume) {
-    const text = `${partial} is an incomplete export: continue it with --resume, or start again with --force`;
-    if (!force && isResumable(options)) throw usageError(text);
-    await rm(partial);
+  const origin = await readOrigin(partial);
+  if (origin === undefined || origin.instanceId !== options.instanceId) {
+    const isKnown = origin !== undefined && options.instanceId !== undefined;
+    const whose = isKnown ? 'has the keys of another cluster' : 'may be from another cluster';
+    throw usageError(`${partial} ${whose}: start again with --force instead of --resume`);
   }
-  const earlier = resume ? await cutToCompleteLines(partial) : NO_EARLIER_PART;
-  const handle = await open(partial, resume ? 'a' : 'ax', OWNER_ONLY);
-  return { handle, earlier };
+  if (options.snapshot && !origin.isSnapshot) {
+    const text = `${partial} shows several points in time: continue it with --no-snapshot, or start again with --force instead of --resume`;
+    throw usageError(text);
+  }
 }
 
-function partialPathOf({ path, prefix, keyspace, snapshot }: ExportFileOptions): string {
+/** The rest of a snapshot or a keyspace is not worth keeping, because a new run reads all again. */
+async function checkDiscardable(partial: string, options: ExportFileOptions): Promise<void> {
+  if (options.force === true || options.keyspace !== undefined) return;
+  if ((await statsOf(partial)) === undefined || (await readOrigin(partial))?.isSnapshot) return;
+  const text = `${partial} is an incomplete export: continue it with --resume --no-snapshot, or start again with --force`;
+  throw usageError(text);
+}
+
+function partialPathOf({ path, prefix, keyspace }: ExportFileOptions): string {
   const selection = keyspace === undefined ? prefix : `${keyspace}\0${prefix}`;
   const hash = createHash('sha256').update(selection).digest('hex').slice(0, PREFIX_HASH_LENGTH);
-  const suffix = snapshot === true ? 'snapshot.partial' : 'partial';
-  return selection === '' ? `${path}.${suffix}` : `${path}.${hash}.${suffix}`;
+  return selection === '' ? `${path}.partial` : `${path}.${hash}.partial`;
 }
 
 async function checkReplaceable({ path, force }: ExportFileOptions): Promise<void> {

@@ -18,8 +18,9 @@ export function addImportExportCommands(program: Command, context: CommandContex
     .argument('[file]', 'the file to create, or - for standard output', '-')
     .addOption(prefixOption('export'))
     .addOption(keyspaceOption().conflicts('resume'))
-    .addOption(new Option('--snapshot', 'read all keys at one point in time').conflicts('resume'))
-    .option('--resume', 'continue an incomplete export to this file')
+    .addOption(new Option('--snapshot', 'the default').default(true).hideHelp())
+    .option('--no-snapshot', 'read each page of native keys at its own point in time')
+    .option('--resume', 'finish an incomplete export of the same cluster to this file')
     .option('--force', 'replace the file if it exists')
     .addHelpText('after', EXPORT_EXAMPLES)
     .action(async (file: string, options: Omit<ExportOptions, 'file' | 'signal'>) => {
@@ -55,14 +56,13 @@ function prefixOption(verb: string): Option {
 }
 
 const EXPORT_EXAMPLES = `
-An export reads the keys page by page while writes continue. With --snapshot or --keyspace, it
-shows one point in time, and cannot be resumed. Keys keep their remaining TTL, and leased keys
-are skipped.
+An export shows one point in time while writes continue. --resume therefore reads all keys again,
+unless you pass --no-snapshot. Keys keep their remaining TTL, and leased keys are skipped.
 
 Examples:
   mkv export all.jsonl
-  mkv export all.jsonl --resume          continue after a failure or Ctrl-C
-  mkv export orders.jsonl --prefix order/ --snapshot
+  mkv export orders.jsonl --prefix order/
+  mkv export all.jsonl --resume --no-snapshot    continue after a failure or Ctrl-C
   mkv export shop.jsonl --keyspace shop
   mkv export --prefix user: | gzip > users.jsonl.gz`;
 

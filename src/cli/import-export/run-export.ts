@@ -1,7 +1,9 @@
 // `mkv export`: scans a prefix and writes it as JSON Lines. Until the scan is complete, the output
 // ends in the middle of a line, so that whoever reads it from a pipe notices a failure too.
 
+import { withOptOut } from '../../client/opt-out.ts';
 import { keyAfter, prefixEnd, utf8 } from '../../lib/kernel/bytes.ts';
+import { MatrixError } from '../../lib/kernel/errors.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
 import { bytesToJson } from '../../lib/wire/byte-json.ts';
 import { type CommandContext, printJson } from '../command-context.ts';
@@ -10,14 +12,14 @@ import { type KeysOptions, withKeys } from '../key-client.ts';
 import type { Keys } from '../keys.ts';
 import { Progress } from '../output/progress.ts';
 import type { Terminal } from '../output/terminal.ts';
-import { type EarlierPart, ExportFile, isResumable, NO_EARLIER_PART } from './export-file.ts';
+import { type EarlierPart, ExportFile, NO_EARLIER_PART } from './export-file.ts';
 import { describeSkippedLeased } from './leased-keys.ts';
 
 export interface ExportOptions extends KeysOptions {
   /** `-` is standard output. */
   readonly file: string;
   readonly prefix: string;
-  readonly snapshot?: boolean;
+  readonly snapshot: boolean;
   readonly resume?: boolean;
   readonly force?: boolean;
   readonly signal: AbortSignal;
@@ -49,23 +51,38 @@ async function exportToFile(options: ExportOptions, context: CommandContext): Pr
     throw usageError('An export is not compressed: run `mkv export | gzip > FILE`');
   }
   const totals = await withKeys(options, context, async (kv) => {
-    await using file = await ExportFile.open({ ...options, path }).catch((error: unknown) => {
-      if (error instanceof CliError) throw error;
-      throw new CliError('failed', `Cannot write ${path}: ${CliError.from(error).message}`);
-    });
+    const instanceId = await identify(kv, options);
+    await using file = await ExportFile.open({ ...options, path, instanceId }).catch(
+      (error: unknown) => {
+        if (error instanceof CliError) throw error;
+        throw new CliError('failed', `Cannot write ${path}: ${CliError.from(error).message}`);
+      },
+    );
     try {
       const written = await writeLines(file, { kv, options, terminal });
       await file.complete();
       return written;
     } catch (error) {
-      const advice = isResumable(options)
-        ? `The export in ${file.partialPath} is incomplete. To continue, run the command with --resume`
+      const advice = file.isResumable
+        ? `The export in ${file.partialPath} is incomplete. To continue${options.snapshot ? ' at a later point in time' : ''}, run the command with --resume --no-snapshot`
         : `${path} was not written`;
       throw failureOf(error, { ...options, advice });
     }
   });
   if (options.output === 'json') printJson(terminal, { file: path, ...totals });
   else terminal.out(`${describe(totals)} to ${path}\n`);
+}
+
+/** An export that has just begun does without, so that it needs neither Prophet nor new nodes. */
+async function identify(kv: Keys, options: ExportOptions): Promise<string | undefined> {
+  const { resume = false, timeout, signal } = options;
+  const timeoutMs = resume ? timeout : timeout / 4;
+  try {
+    return (await kv.instanceId?.({ timeoutMs, signal })) || undefined;
+  } catch (error) {
+    if (resume || !(error instanceof MatrixError)) throw error;
+    return undefined;
+  }
 }
 
 async function exportToOutput(options: ExportOptions, context: CommandContext): Promise<void> {
@@ -120,7 +137,7 @@ async function writeLines(
     progress.update({ done: keys, detail: formatSize(bytes) });
   };
   try {
-    const { signal, snapshot = false } = options;
+    const { signal, snapshot } = options;
     const items = kv.scan({ start, end: prefixEnd(prefix), signal, snapshot });
     for await (const { key, value, ttlMs, isLeased } of items) {
       if (isLeased) {
@@ -147,10 +164,13 @@ function describe({ keys, bytes }: Totals): string {
 
 function failureOf(
   error: unknown,
-  { advice, signal, keyspace }: ExportOptions & { readonly advice: string },
+  { advice, signal, keyspace, snapshot }: ExportOptions & { readonly advice: string },
 ): CliError {
   if (signal.aborted) return new CliError('failed', `Interrupted. ${advice}`, 'CANCELLED');
-  const { kind, message, code } = CliError.from(error);
+  const mayOptOut = snapshot && keyspace === undefined;
+  const { kind, message, code } = CliError.from(
+    mayOptOut ? withOptOut(error, '--no-snapshot') : error,
+  );
   const mayNarrow = code === 'PERMISSION_DENIED' && keyspace === undefined;
   const hint = mayNarrow ? '. To export only some keys, pass --prefix' : '';
   return new CliError(kind, `${message}. ${advice}${hint}`, code);

@@ -2,10 +2,11 @@
 // with two shards.
 
 import assert from 'node:assert/strict';
-import { readdir, writeFile } from 'node:fs/promises';
+import { appendFile, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { runMkv } from '../../../src/cli/testing/run-mkv.ts';
+import { Client } from '../../../src/client/client.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { KV } from '../../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
@@ -82,29 +83,43 @@ test('unary gRPC reads a snapshot, and checks its range', async (t) => {
   await assert.rejects(call(KV.methods.renewSnapshot, { snapshot }), /snapshot was closed/);
 });
 
-test('mkv scan and export with --snapshot miss a write that follows their first page', async () => {
+test('mkv export, and scan with --snapshot, miss a write that follows their first page', async () => {
   // The second page is prefetched, and an export flushes after 256 KiB.
   const writes = Array.from({ length: 2100 }, (_, at) => put(`s/${at}`, 'v'.repeat(300)));
   await post('batch', { writes });
-  for (const command of ['scan s/ --limit 0 --keys-only', 'export --prefix s/']) {
+  for (const command of ['scan s/ --limit 0 --keys-only --snapshot', 'export --prefix s/']) {
     const late = `s/late-${command[0]}`;
     let written: Promise<undefined> | undefined;
     const flush = () => (written ??= post('batch', { writes: [put(late)] }).then(() => undefined));
-    const args = [...command.split(' '), '--snapshot', '--endpoint', node.url];
+    const args = [...command.split(' '), '--endpoint', node.url];
     const { code, out, notes } = await runMkv(args, { environment: {}, output: { flush } });
     assert.deepEqual([code, out.includes('s/999'), out.includes(late)], [0, true, false], notes);
   }
   assert.match(await (await fetch(`${node.url}/metrics`)).text(), /^matrixkv_read_snapshots\S* 0/m);
 });
 
-test('an export of a snapshot neither resumes nor replaces an incomplete one', async (t) => {
-  const directory = await makeDirectory();
-  t.after(() => removeDirectory(directory));
+test('export --resume shows one point in time, and rejects another cluster with the same id', async (t) => {
+  const [directory, twin] = await Promise.all([makeDirectory(), MkvNode.start()]);
+  t.after(() => Promise.all([removeDirectory(directory), twin.close()]));
   const file = join(directory, 'all');
-  await writeFile(`${file}.partial`, '');
-  assert.equal((await node.mkv(['export', file, '--snapshot', '--resume'])).code, 2);
-  const failed = await node.mkv(['export', file, '--snapshot', '--prefix', 'k'.repeat(5000)]);
-  assert.match(failed.notes, /was not written/);
-  await node.ok(['export', file, '--snapshot']);
-  assert.deepEqual((await readdir(directory)).sort(), ['all', 'all.partial']);
+  const args = ['export', file, '--prefix', 'r/'];
+  const line = (key: string, value: string) => `${JSON.stringify({ key, value })}\n`;
+  await post('batch', { writes: [put('r/a'), put('r/z')] });
+  // The export is interrupted once it has its file, and an earlier line is added by hand.
+  const { mock } = t.mock.method(Client.prototype, 'scan');
+  for (const [flags, first] of [
+    [[], '1'],
+    [['--no-snapshot'], '0'],
+  ] as const) {
+    mock.mockImplementationOnce(() => assert.fail('Interrupted'));
+    assert.match((await node.mkv(args)).notes, /is incomplete/);
+    const [partial = ''] = (await readdir(directory)).sort();
+    await appendFile(join(directory, partial), line('r/a', '0'));
+    const resume = [...args, '--resume', ...flags];
+    assert.match((await twin.mkv(resume)).notes, /has the keys of another cluster/);
+    await node.ok(resume);
+    assert.equal(await readFile(file, 'utf8'), line('r/a', first) + line('r/z', '1'));
+    await rm(file);
+    assert.deepEqual(await readdir(directory), []);
+  }
 });

@@ -40,6 +40,7 @@ let file: string;
 
 beforeEach(async () => {
   node = await startMemoryNode();
+  node.kv.readsConsistently = true;
   directory = await mkdtemp(join(tmpdir(), 'mkv-import-'));
   file = join(directory, 'keys.jsonl');
 });
@@ -117,21 +118,24 @@ test('export replaces a file only with --force, and never a link', async () => {
 test('a failed export cannot pass for a complete one, and resumes with the same prefix', async () => {
   const keys = Array.from({ length: 1200 }, (_, index) => `k${1000 + index}`);
   await fill(Object.fromEntries([...keys, 'z'].map((key) => [key, 'new'])));
-  const args = ['export', file, '--prefix', 'k'];
+  const args = ['export', file, '--prefix', 'k', '--no-snapshot'];
   const failed = await withSecondPageFailing(() => mkv(args));
   assert.equal(failed.code, 3);
   assert.match(failed.notes, /partial is incomplete. To continue, run the command with --resume/);
-  const [name = '', ...others] = await readdir(directory);
-  assert.match([name, ...others].join(), /^keys\.jsonl\.\w{8}\.partial$/);
+  const [name = '', ...others] = (await readdir(directory)).sort();
+  assert.match(name, /^keys\.jsonl\.\w{8}\.partial$/);
+  assert.deepEqual(others, [`${name}.origin`]);
   const checked = await mkv(['import', join(directory, name), '--dry-run']);
   assert.match(checked.notes, /Line 1000 is invalid: .* the export is incomplete/);
   assert.equal((await mkv(args)).code, 2);
   assert.equal((await mkv(['export', file, '--resume'])).code, 2);
+  const mixed = await mkv(['export', file, '--prefix', 'k', '--resume']);
+  assert.match(mixed.notes, /several points in time: continue it with --no-snapshot/);
   assert.match((await mkv([...args, '--resume'])).out, /^Exported 1200 keys/);
   assert.equal(await readFile(file, 'utf8'), linesOf(...keys));
   assert.deepEqual(await readdir(directory), ['keys.jsonl']);
 
-  const piped = await withSecondPageFailing(() => mkv(['export']));
+  const piped = await withSecondPageFailing(() => mkv(['export', '--no-snapshot']));
   node.kv.failure = new MatrixError('UNAVAILABLE', 'No quorum', { retry: 'no' });
   for (const { code, out, notes } of [piped, await mkv(['export'])]) {
     assert.equal(code, 3);
@@ -140,10 +144,33 @@ test('a failed export cannot pass for a complete one, and resumes with the same 
   }
 });
 
+/** Leaves an incomplete export of the node with these lines. */
+async function leavePartial(lines: string): Promise<void> {
+  node.kv.failure = new MatrixError('UNAVAILABLE', 'No quorum', { retry: 'no' });
+  await mkv(['export', file, '--no-snapshot']);
+  node.kv.failure = undefined;
+  await appendFile(`${file}.partial`, lines);
+}
+
+test('export names --no-snapshot if the cluster has no snapshot for it', async () => {
+  node.kv.readsConsistently = false;
+  assert.match((await mkv(['export', file])).notes, /version 13.* pass --no-snapshot/);
+  assert.equal((await mkv(['export', file, '--no-snapshot'])).code, 0);
+});
+
+test('export does not resume a file of unknown origin', async () => {
+  await writeFile(`${file}.partial`, linesOf('a'));
+  const { notes } = await mkv(['export', file, '--resume', '--no-snapshot']);
+  assert.match(notes, /may be from another cluster/);
+});
+
 test('export does not resume a corrupt file, and --force starts again', async () => {
   await fill({ a: 'new' });
-  await appendFile(`${file}.partial`, linesOf('b', 'a'));
-  assert.match((await mkv(['export', file, '--resume'])).notes, /Line 2 of .* out of order/);
+  await leavePartial(linesOf('b', 'a'));
+  assert.match(
+    (await mkv(['export', file, '--resume', '--no-snapshot'])).notes,
+    /Line 2 of .* out of order/,
+  );
   assert.equal((await mkv(['export', file, '--force'])).code, 0);
   assert.equal(await readFile(file, 'utf8'), linesOf('a'));
 });
@@ -170,9 +197,9 @@ test('export does not touch the file of a running export', async () => {
 
 test('export resumes after a kill, which leaves its lock file behind', async () => {
   await fill({ a: 'new', b: 'new' });
-  await writeFile(`${file}.partial`, linesOf('a'));
+  await leavePartial(linesOf('a'));
   await writeFile(`${file}.partial.lock`, '');
-  assert.equal((await mkv(['export', file, '--resume'])).code, 0);
+  assert.equal((await mkv(['export', file, '--resume', '--no-snapshot'])).code, 0);
   assert.equal(await readFile(file, 'utf8'), linesOf('a', 'b'));
   assert.deepEqual(await readdir(directory), ['keys.jsonl']);
 });
