@@ -1576,6 +1576,9 @@ paths:
                 readOnly:
                   type: boolean
                   description: With `from`, the keyspace opens read-only. A replacement ignores it. It needs cluster version 18.
+                owner:
+                  $ref: '#/components/schemas/KeyspaceOwner'
+                  description: An empty keyspace then starts at a high revision. With `from`, it opens released, and a replacement ignores the owner.
       responses:
         '201':
           description: The new keyspace.
@@ -1637,6 +1640,10 @@ paths:
                 readOnly: { type: boolean, description: 'Stops all writes, lease expiries and compactions, or allows them again. It needs cluster version 16.' }
                 authEnabled: { type: boolean, description: "Like etcd's `AuthEnable` and `AuthDisable`. It adds a missing user `root`, without a password. It needs cluster version 17, like the next one." }
                 clientAuthorities: { type: string, maxLength: 16384, description: 'The authorities in PEM whose client certificates this keyspace accepts. They imply `authEnabled`. An empty string removes them.' }
+                owner:
+                  description: Null removes the owner.
+                  oneOf: [{ $ref: '#/components/schemas/KeyspaceOwner' }, { type: 'null' }]
+                revokeLogins: { type: boolean, description: 'Erases all passwords and client authorities, and disables authentication. It needs cluster version 18.' }
       responses:
         '200':
           description: The changed keyspace.
@@ -3065,6 +3072,15 @@ components:
         generation: { $ref: '#/components/schemas/Count' }
         confVersion: { $ref: '#/components/schemas/Count' }
     KeyspaceName: { type: string, maxLength: 58, pattern: '^[a-z0-9]([a-z0-9-]*[a-z0-9])?$' }
+    KeyspaceOwner:
+      type: object
+      description: The operator records the `MatrixKVKeyspace` of a keyspace here. It needs cluster version 18.
+      required: [uid, firstUid, released]
+      unevaluatedProperties: false
+      properties:
+        uid: { type: string, maxLength: 64 }
+        firstUid: { type: string, maxLength: 64, description: 'The uid of the first owner, which an adoption keeps.' }
+        released: { type: boolean, description: 'The owner is gone, so the keyspace accepts none of its own passwords, tokens and authorities.' }
     KeyspaceSettings:
       type: object
       properties:
@@ -3099,7 +3115,7 @@ components:
         readOnly: { type: boolean, description: Earlier releases omit it. }
         auth:
           type: object
-          description: Absent if the keyspace never had its own users, roles or client authorities.
+          description: Absent if the keyspace never had an owner, or its own users, roles or client authorities.
           required: [enabled, users, roles, clientAuthorities]
           unevaluatedProperties: false
           properties:
@@ -3107,6 +3123,7 @@ components:
             users: { type: integer }
             roles: { type: integer }
             clientAuthorities: { type: array, items: { type: string }, description: Their SHA-256 fingerprints. }
+        owner: { $ref: '#/components/schemas/KeyspaceOwner' }
         restores:
           type: array
           description: The ids of the newest 256 finished restores, oldest first. Absent if there are none.

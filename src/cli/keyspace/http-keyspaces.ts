@@ -63,7 +63,8 @@ export function httpKeyspaceService(
     },
     status: async (name, limit) => statusOf(await get(pathOf(name), limit)),
     create: async (request, limit) => {
-      const { name, from, replace, restores, clientAuthorities, readOnly, ...settings } = request;
+      const { name, from, replace, restores, clientAuthorities, readOnly, owner, ...settings } =
+        request;
       const source = from && { source: from.source, revision: from.revision };
       const body = JSON.stringify({
         name,
@@ -73,6 +74,7 @@ export function httpKeyspaceService(
         restores,
         clientAuthorities,
         readOnly,
+        owner,
       });
       const isIdempotent = from !== undefined;
       try {
@@ -80,16 +82,20 @@ export function httpKeyspaceService(
       } catch (error) {
         // A node of 0.2.0 must have the same effect as a newer one below cluster version 18.
         const { text } = MatrixError.from(error);
-        if (!/^Unknown field "(restores|clientAuthorities|readOnly)"/.test(text)) throw error;
-        if (clientAuthorities || readOnly) throw new MatrixError('UNSUPPORTED', NO_INHERITANCE);
+        if (!/^Unknown field "(restores|clientAuthorities|readOnly|owner)"/.test(text)) throw error;
+        if (clientAuthorities || readOnly || owner)
+          throw new MatrixError('UNSUPPORTED', NO_INHERITANCE);
         return await service.create(
           { name, ...settings, ...(from && { from }), ...(replace && { replace }) },
           limit,
         );
       }
     },
-    configure: async ({ name, readOnly, authEnabled, clientAuthorities, ...settings }, limit) => {
-      const modes = { readOnly, authEnabled, clientAuthorities };
+    configure: async (
+      { name, readOnly, authEnabled, clientAuthorities, owner, revokeLogins, ...settings },
+      limit,
+    ) => {
+      const modes = { readOnly, authEnabled, clientAuthorities, owner, revokeLogins };
       const body = JSON.stringify({ ...settingsIn(settings), ...modes });
       const path = `${pathOf(name)}/configure`;
       return statusOf(await call({ ...IDEMPOTENT_POST, path, body }, limit));

@@ -3,6 +3,7 @@
 import { createInterface } from 'node:readline';
 import type { Command } from 'commander';
 import { type KeyspaceUsage, usageOf } from '../../lib/api/admin/activity.ts';
+import type { KeyspaceOwner } from '../../lib/api/admin/keyspace-owner.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
 import {
@@ -49,6 +50,7 @@ interface CreateOptions extends SettingsOptions, AuthOptions {}
 
 interface SetOptions extends CreateOptions {
   readonly readOnly?: boolean;
+  readonly disown?: boolean;
 }
 
 interface DeleteOptions extends GlobalOptions {
@@ -79,6 +81,10 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .option('--no-client-ca', 'remove these authorities')
     .option('--read-only', 'stop all writes, lease expiries and compactions')
     .option('--no-read-only', 'allow them again')
+    .option(
+      '--disown',
+      "forget its MatrixKVKeyspace, so that a released keyspace's logins work again",
+    )
     .action((name: string, options: SetOptions) => runSet(name, options, context));
   keyspace
     .command('delete')
@@ -140,6 +146,7 @@ async function runShow(
   const lines = [
     formatTable([...STATUS_HEADS, ...LIMIT_HEADS], [cells]),
     `etcd authentication: ${describeAuth(status)}`,
+    ...(status.owner ? [describeOwner(status.owner)] : []),
     ...(status.auth?.clientAuthorities ?? []).map((one) => `Client CA: SHA-256 ${one}`),
     connectionAdvice(status, target),
   ];
@@ -227,10 +234,11 @@ async function runSet(name: string, options: SetOptions, context: CommandContext
     ...settingsOf(options),
     ...(await authSettingsOf(options)),
     ...(readOnly !== undefined && { readOnly }),
+    ...(options.disown === true && { owner: null }),
   };
   if (Object.keys(settings).length === 0) {
     const flags =
-      '--quota, --retention, --max-request-bytes, --max-txn-ops, --etcd-auth, --client-ca or --read-only';
+      '--quota, --retention, --max-request-bytes, --max-txn-ops, --etcd-auth, --client-ca, --disown or --read-only';
     throw usageError(`Nothing to change: pass ${flags}`);
   }
   const { service, limit } = await keyspacesOf(options, context);
@@ -243,6 +251,10 @@ async function runSet(name: string, options: SetOptions, context: CommandContext
   context.terminal.out(`OK, keyspace ${name} ${mode}has ${describeSettings(status)}\n`);
   if ((options.etcdAuth ?? options.clientCa) !== undefined)
     context.terminal.out(`etcd authentication: ${describeAuth(status)}\n`);
+}
+
+function describeOwner({ uid, released }: KeyspaceOwner): string {
+  return `Owner: ${uid}${released ? ', released, so its logins are rejected' : ''}`;
 }
 
 function deletion(method: 'delete' | 'giveUp', context: CommandContext) {

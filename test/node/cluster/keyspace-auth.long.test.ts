@@ -289,6 +289,31 @@ test('locks, elections and snapshots need their permissions', async () => {
   assert.equal((await call(range, ALL, owner)).count, 1);
 });
 
+test('a released keyspace ends its logins, and a takeover erases the passwords', async () => {
+  const { keyspace, owner, alice, logIn, configure } = await startTenant();
+  const change = (uid: string, released: boolean, revokeLogins = false) => {
+    const changes = { owner: { uid, firstUid: 'first', released }, revokeLogins };
+    return admin((service, limit) => service.configure({ name: keyspace, ...changes }, limit));
+  };
+  await change('first', false);
+  const { responses, abort } = await watch(prefix('a/'), { ...alice, node: 'n4' });
+  await change('first', true);
+  await cluster.until(() => responses.at(-1)?.canceled === true, 'the watch ends');
+  abort();
+  for (const node of NODES)
+    await assert.rejects(call(range, key('a/1'), { ...alice, node }), { failure: 'invalidToken' });
+  await assert.rejects(logIn('alice', 'secret'), { failure: 'authFailed' });
+  await change('first', false);
+  await call(range, key('a/1'), await logIn('alice', 'secret'));
+
+  await change('second', false, true);
+  await configure(true);
+  await assert.rejects(call(range, key('a/1'), alice), { failure: 'invalidToken' });
+  for (const password of ['secret', ''])
+    await assert.rejects(logIn('alice', password), { failure: 'authFailed' });
+  assert.deepEqual((await call(auth.userGet, { name: 'alice' }, owner)).roles, ['app']);
+});
+
 test('a watch gets no event that follows the revocation of its permission', async () => {
   for (const node of ['n2', 'n4']) {
     const { alice, owner, revoke } = await startTenant();

@@ -110,6 +110,49 @@ test('a copy gets the users only on request, and stays protected without them', 
   assert.deepEqual(await usersOf('twin'), ['fired', 'root']);
 });
 
+test('a restore opens a keyspace released, and gives no owner what a former one had', async () => {
+  const world = await start();
+  const first = { uid: 'first', firstUid: 'first', released: false };
+  await world.create('k');
+  await world.call(Auth.methods.userAdd, { name: 'former', options: { noPassword: true } });
+  await world.configure({ owner: first });
+  await world.backUp();
+  const target = await start(world.store);
+  await target.restore();
+  assert.deepEqual((await target.status()).owner, { ...first, released: true });
+  assert.match(target.notices.join(), /--disown/);
+  assert.equal((await target.configure({ owner: null })).owner, undefined);
+  await world.restoreOne({ as: 'copy' });
+  assert.equal((await world.status('copy')).owner, undefined);
+
+  await world.remove('k');
+  await world.create('k');
+  await world.configure({ owner: { ...first, uid: 'second', firstUid: 'second' } });
+  await assert.rejects(world.restoreOne({ replace: true }), /data of an earlier keyspace k/);
+  const adopter = { ...first, uid: 'second' };
+  await world.configure({ owner: adopter });
+  await world.restoreOne({ replace: true });
+  assert.partialDeepStrictEqual(await world.status(), { owner: adopter, auth: { users: 0 } });
+  await world.configure({ owner: first });
+  await world.restoreOne({ replace: true });
+  assert.partialDeepStrictEqual(await world.status(), { owner: first, auth: { users: 1 } });
+});
+
+test('a keyspace with an owner starts above the revisions of an older one', async () => {
+  const world = await start();
+  const owner = { uid: 'first', firstUid: 'first', released: false };
+  const create = (name: string) =>
+    world.admin((keyspaces) => keyspaces.create({ name, owner }, world.limit()));
+  const older = await create('k');
+  assert.deepEqual(older.owner, owner);
+  assert.ok(older.revision > 1e12 && older.revision < 1e14, `${older.revision}`);
+  await world.put('key', 'value');
+  const { revision } = await world.status();
+  assert.ok((await create('target')).revision > revision);
+  await world.remove('k');
+  assert.ok((await create('k')).revision > revision);
+});
+
 test('a read-only keyspace is restored read-only, except as a copy or in place', async () => {
   const world = await start();
   await world.create('k');

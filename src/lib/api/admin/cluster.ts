@@ -4,6 +4,7 @@ import type { DiskLevel } from '../../kernel/cluster/disk-level.ts';
 import { booleanIn, numberIn, numbersIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
 import type { Complete, JsonOf } from '../../kernel/json-shape.ts';
 import { listOf, objectOf, oneOf, optional } from '../../kernel/json-shape.ts';
+import { KEYSPACE_OWNER } from './keyspace-owner.ts';
 
 /** A Prophet member. Older releases omit `id` and `state`, and list only the founders (voters). */
 const MEMBER = {
@@ -157,6 +158,8 @@ export const KEYSPACE = {
       clientAuthorities: stringsIn,
     }),
   ),
+  /** Absent unless the keyspace has an owner, such as a MatrixKVKeyspace. */
+  owner: optional(objectOf(KEYSPACE_OWNER)),
   /** The ids of the finished restores, oldest first. Absent if there are none. */
   restores: optional(stringsIn),
   /** What an unfinished replacement has loaded so far. */

@@ -2,6 +2,7 @@
 
 import type { WaitLimit } from '../../kernel/budget.ts';
 import type { Keyspace } from '../admin/cluster.ts';
+import type { KeyspaceOwner } from '../admin/keyspace-owner.ts';
 import type { RequestLimits } from './request-limits.ts';
 
 export interface KeyspaceSettings extends Partial<RequestLimits> {
@@ -24,6 +25,10 @@ export interface KeyspaceChanges extends Partial<KeyspaceSettings> {
    * imply `authEnabled`. Empty removes them. Copies omit them.
    */
   readonly clientAuthorities?: string;
+  /** Null removes the owner. Copies omit it. */
+  readonly owner?: KeyspaceOwner | null;
+  /** Erases all passwords and client authorities, and disables authentication. Users stay. */
+  readonly revokeLogins?: boolean;
 }
 
 export const DEFAULT_KEYSPACE_SETTINGS: KeyspaceSettings = {
@@ -73,6 +78,12 @@ export interface KeyspaceInheritance {
    * version 18 they are ignored, and a keyspace remembers only its last restore.
    */
   readonly restores?: readonly string[];
+  /**
+   * An import opens released, because the owner may be gone, and a replacement ignores it. A new,
+   * empty keyspace may have one too. It then starts at a high revision, so that no client sees
+   * revisions go back when the owner fills it from another etcd with plain puts.
+   */
+  readonly owner?: KeyspaceOwner;
 }
 
 export interface KeyspaceCreation extends Partial<KeyspaceSettings>, KeyspaceInheritance {

@@ -19,6 +19,11 @@ export function checkRestoreId(id: string): void {
   );
 }
 
+/** Whether a keyspace with this source was restored from a backup, and not copied. */
+export function isRestoreSource(source: string): boolean {
+  return /^keyspace \S+ of backup /.test(source);
+}
+
 /** The source of a restore ends with its id, so the command that opens a keyspace records it. */
 export function restoreIdIn(source: string): string | undefined {
   const id = /^keyspace \S+ of backup .+ for (\S+)$/.exec(source)?.[1];

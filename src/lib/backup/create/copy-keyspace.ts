@@ -129,7 +129,7 @@ export async function readConfig(
   context: BackupContext & Pick<KeyspaceCopy, 'keyspaces'>,
   status: KeyspaceStatus,
 ): Promise<KeyspaceConfig> {
-  const { name, quotaBytes, retentionMs, restores, readOnly } = status;
+  const { name, quotaBytes, retentionMs, restores, readOnly, owner } = status;
   const users = await callKeyspace(context, {
     action: `read the users of keyspace ${name}`,
     call: (call) => context.keyspaces.users(name, call),
@@ -143,6 +143,7 @@ export async function readConfig(
     ...(clientAuthorities !== '' && { clientAuthorities }),
     ...(restores && { restores }),
     ...(readOnly && { readOnly }),
+    ...(owner && { owner }),
   };
 }
 

@@ -1,5 +1,6 @@
 // What belongs to a keyspace besides its keys and leases, and its JSON in a backup.
 
+import { KEYSPACE_OWNER } from '../../api/admin/keyspace-owner.ts';
 import type { KeyspaceInheritance, KeyspaceSettings } from '../../api/keyspace/keyspace-service.ts';
 import { USERS_BYTES_MAX } from '../../api/keyspace/keyspace-users.ts';
 import { raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
@@ -11,6 +12,7 @@ import {
   stringIn,
   stringsIn,
 } from '../../kernel/json-reader.ts';
+import { objectOf } from '../../kernel/json-shape.ts';
 import { base64In, toBase64 } from '../api/base64.ts';
 
 /** `KeyspaceHead.configTag` must cover every field. Empty lists and texts are absent. */
@@ -20,7 +22,7 @@ export interface KeyspaceConfig extends KeyspaceSettings, KeyspaceInheritance {
 }
 
 export function configToJson(config: KeyspaceConfig): JsonObject {
-  const { quotaBytes, retentionMs, users, clientAuthorities, restores, readOnly } = config;
+  const { quotaBytes, retentionMs, users, clientAuthorities, restores, readOnly, owner } = config;
   return {
     quotaBytes,
     retentionMs,
@@ -29,6 +31,7 @@ export function configToJson(config: KeyspaceConfig): JsonObject {
     ...(clientAuthorities && { clientAuthorities }),
     ...(restores && { restores }),
     ...(readOnly && { readOnly }),
+    ...(owner && { owner: { ...owner } }),
   };
 }
 
@@ -43,6 +46,7 @@ export function readConfigJson(json: JsonObject): KeyspaceConfig {
     ...('clientAuthorities' in json && { clientAuthorities: stringIn(json, 'clientAuthorities') }),
     ...('restores' in json && { restores: readRestores(json) }),
     ...('readOnly' in json && booleanIn(json, 'readOnly') && { readOnly: true }),
+    ...('owner' in json && { owner: objectOf(KEYSPACE_OWNER)(json, 'owner') }),
   };
 }
 

@@ -215,7 +215,7 @@ export function keyMismatch(
 
 function formatOf(body: Origin & ManifestBody): number {
   const inherits = body.keyspaces.some(
-    ({ config }) => config.clientAuthorities ?? config.restores ?? config.readOnly,
+    ({ config }) => config.clientAuthorities ?? config.restores ?? config.readOnly ?? config.owner,
   );
   if (body.continuous !== undefined || inherits) return CONTINUOUS_FORMAT;
   if (body.keyspaces.some(({ config }) => config.users !== undefined)) return USERS_FORMAT;

@@ -115,6 +115,13 @@ export async function createKeyspace(context: ImportContext, job: Import): Promi
     const remedy = `\`mkv keyspace set ${name} --client-ca FILE\``;
     notify(context, `Keyspace ${name} does not get the backup's client authorities: see ${remedy}`);
   }
+  if (request.owner && (keyspace.config.users ?? request.clientAuthorities)) {
+    const remedy = `Without the operator, run \`mkv keyspace set ${name} --disown\``;
+    notify(
+      context,
+      `Keyspace ${name} rejects its logins until its MatrixKVKeyspace has it again. ${remedy}`,
+    );
+  }
   if (request.readOnly) {
     const remedy = `\`mkv keyspace set ${name} --no-read-only\` allows writes`;
     notify(context, `Keyspace ${name} is read-only, as in the backup: ${remedy}`);
@@ -128,13 +135,14 @@ export async function createKeyspace(context: ImportContext, job: Import): Promi
  */
 function inheritanceOf({ name, keyspace, restoreId, isReplacement }: Import): KeyspaceInheritance {
   if (name !== keyspace.name) return {};
-  const { clientAuthorities, readOnly } = keyspace.config;
+  const { clientAuthorities, readOnly, owner } = keyspace.config;
   // This restore counts only once it has finished here.
   const restores = keyspace.config.restores?.filter((id) => id !== restoreId);
   return {
     ...(restores && { restores }),
     ...(clientAuthorities && !isReplacement && { clientAuthorities }),
     ...(readOnly && !isReplacement && { readOnly }),
+    ...(owner && !isReplacement && { owner }),
   };
 }
 

@@ -19,6 +19,7 @@ import { findMoment, type WantedMoment } from '../timeline/find-moment.ts';
 import type { Moment } from '../timeline/moment.ts';
 import type { ReplayOptions } from '../timeline/replay.ts';
 import { withoutUsers } from './copied-users.ts';
+import { forLiveOwner } from './former-owner.ts';
 import { noteKeptConfig } from './kept-config.ts';
 import {
   conflictOf,
@@ -104,7 +105,8 @@ export function restoreKeyspace(options: KeyspaceRestoreOptions): Promise<Keyspa
       const isReplacement = options.replace === true && existing?.phase === 'open';
       const dropsUsers = name !== options.keyspace && options.withUsers !== true;
       const imported = dropsUsers ? withoutUsers(content.keyspace) : content.keyspace;
-      const job = { ...content, keyspace: imported, name, restoreId, isReplacement };
+      const wanted = { ...content, keyspace: imported, name, restoreId, isReplacement };
+      const job = forLiveOwner(wanted, existing);
       const plan = { job, moment, existing };
       const outcome = await check(options, plan);
       if (isReplacement && outcome !== 'already-restored') {

@@ -85,6 +85,9 @@ export const LOGIN_EXPIRY_VERSION = 18;
 /** A keyspace with a reused name records the revision of the policy at its creation. */
 export const POLICY_FENCE_VERSION = 18;
 
+/** A keyspace remembers its owner, and rejects its logins once it is released. */
+export const OWNER_VERSION = 18;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 18;
 

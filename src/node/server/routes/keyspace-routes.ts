@@ -1,5 +1,6 @@
 // `/v1/keyspaces` administers the keyspaces of the etcd API, and carries their backups and copies.
 
+import { KEYSPACE_OWNER, type KeyspaceOwner } from '../../../lib/api/admin/keyspace-owner.ts';
 import {
   CONTENT_BYTES_MAX,
   decodeKeyspaceContent,
@@ -44,7 +45,7 @@ import {
 } from './route.ts';
 
 const SETTINGS = ['quotaBytes', 'retentionMs', 'maxRequestBytes', 'maxTxnOps'];
-const MODES = ['readOnly', 'authEnabled'];
+const MODES = ['readOnly', 'authEnabled', 'revokeLogins'];
 const JSON_BYTES_MAX = 4096;
 const RESTORES_BYTES_MAX = RESTORES_MAX * (RESTORE_ID_LENGTH_MAX + 2);
 const CHANGE = { ...POST, permission: 'admin' } as const;
@@ -77,7 +78,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       ...CHANGE,
       path: '/v1/keyspaces',
       summary:
-        'Creates a keyspace: {"name", "from"?, "replace"?, "restores"?, "clientAuthorities"?}, and the limits of /configure',
+        'Creates a keyspace: {"name", "from"?, "replace"?, "restores"?, "clientAuthorities"?, "owner"?}, and the limits of /configure',
       bodyBytesMax: JSON_BYTES_MAX + 2 * (CLIENT_AUTHORITIES_BYTES_MAX + RESTORES_BYTES_MAX),
       handle: async ({ body, context, audit }) => {
         const json = parseFields(body, [
@@ -87,6 +88,7 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
           'restores',
           'clientAuthorities',
           'readOnly',
+          'owner',
           ...SETTINGS,
         ]);
         const from = 'from' in json && { from: readImport(json['from']) };
@@ -97,12 +99,14 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
           ...from,
           ...replace,
         };
+        const owner = 'owner' in json ? readOwner(json['owner']) : undefined;
         const { name, ...details } = request;
         const pem = optionalString(json, 'clientAuthorities');
-        audit({ keyspace: name, ...details, ...auditedAuthorities(pem) });
+        audit({ keyspace: name, ...details, ...auditedAuthorities(pem), ...auditedOwner(owner) });
         const inheritance = {
           ...(pem !== undefined && { clientAuthorities: pem }),
           ...('readOnly' in json && { readOnly: booleanField(json, 'readOnly') }),
+          ...(owner && { owner }),
           ...('restores' in json && { restores: stringsField(json, 'restores') }),
         };
         return jsonResponse(await keyspaces.create({ ...request, ...inheritance }, context), 201);
@@ -120,18 +124,29 @@ function administrationRoutes(keyspaces: KeyspaceService): Route[] {
       ...CHANGE,
       path: '/v1/keyspaces/{name}/configure',
       summary:
-        'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?, "maxRequestBytes"?, "maxTxnOps"?, "readOnly"?, "authEnabled"?, "clientAuthorities"?}',
+        'Changes the settings of a keyspace: {"quotaBytes"?, "retentionMs"?, "maxRequestBytes"?, "maxTxnOps"?, "readOnly"?, "authEnabled"?, "clientAuthorities"?, "owner"?, "revokeLogins"?}',
       bodyBytesMax: JSON_BYTES_MAX + 2 * CLIENT_AUTHORITIES_BYTES_MAX,
       handle: async (request) => {
-        const json = parseFields(request.body, [...SETTINGS, ...MODES, 'clientAuthorities']);
+        const json = parseFields(request.body, [
+          ...SETTINGS,
+          ...MODES,
+          'clientAuthorities',
+          'owner',
+        ]);
         const modes = MODES.filter((one) => one in json).map((one) => [
           one,
           booleanField(json, one),
         ]);
         const pem = optionalString(json, 'clientAuthorities');
         const plain = { ...readSettings(json), ...Object.fromEntries(modes) };
-        request.audit({ ...plain, ...auditedAuthorities(pem) });
-        const settings = { ...plain, ...(pem !== undefined && { clientAuthorities: pem }) };
+        const given = json['owner'];
+        const owner = given === undefined || given === null ? given : readOwner(given);
+        request.audit({ ...plain, ...auditedAuthorities(pem), ...auditedOwner(owner) });
+        const settings = {
+          ...plain,
+          ...(pem !== undefined && { clientAuthorities: pem }),
+          ...(owner !== undefined && { owner }),
+        };
         const name = nameOf(request);
         return jsonResponse(await keyspaces.configure({ name, ...settings }, request.context));
       },
@@ -309,6 +324,10 @@ function auditedAuthorities(pem: string | undefined): { readonly clientAuthoriti
   return { clientAuthorities: fingerprints.join() };
 }
 
+function auditedOwner(owner: KeyspaceOwner | null | undefined): Record<string, string | boolean> {
+  return owner === undefined ? {} : { owner: owner?.uid ?? '', released: owner?.released ?? false };
+}
+
 function loadOf(request: RouteRequest): { readonly name: string; readonly source: string } {
   return { name: nameOf(request), source: request.query.requiredText('source') };
 }
@@ -331,6 +350,13 @@ function readImport(json: unknown): KeyspaceImport {
   if (!isObject(json)) throw invalid('Field "from" is not an object');
   allowFields(json, ['source', 'revision']);
   return { source: stringField(json, 'source'), revision: integerField(json, 'revision') };
+}
+
+function readOwner(json: unknown): KeyspaceOwner {
+  if (!isObject(json)) throw invalid('Field "owner" is not an object');
+  allowFields(json, Object.keys(KEYSPACE_OWNER));
+  const [uid, firstUid] = [stringField(json, 'uid'), stringField(json, 'firstUid')];
+  return { uid, firstUid, released: booleanField(json, 'released') };
 }
 
 function integerField(json: JsonObject, name: string): number {

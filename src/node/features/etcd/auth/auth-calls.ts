@@ -125,7 +125,7 @@ export class AuthCalls {
     // The next call may create `default`, or else explains that the keyspace is missing.
     const auth = await this.#router.auth.current(call.keyspace).catch(ignoreNotFound);
     if (auth?.isEnabled !== true) throw etcdError('authNotEnabled');
-    const user = auth.users.get(name);
+    const user = auth.isReleased ? undefined : auth.users.get(name);
     if (user?.options?.noPassword === true) throw etcdError('noPasswordUser');
     if (user === undefined || !(await this.#passwords.matches(password, user.password, call)))
       throw etcdError('authFailed');

@@ -54,7 +54,9 @@ export function certificateIdentity(certificate: Certificate): Provable {
     ({ record }) => record.clientAuthorities,
     ({ record }) => validityUnder(certificate, record.clientAuthorities),
   );
-  const validityIn = cachedBy(tagOf, underAuthorities);
+  const validityIn = cachedBy(tagOf, (auth) =>
+    auth.isReleased ? undefined : underAuthorities(auth),
+  );
   const permitIn = cachedBy<Permit | Denial>(tagOf, (auth) =>
     validityIn(auth) === undefined ? 'invalidToken' : permitOf(user, auth),
   );

@@ -30,7 +30,7 @@ export function keyspaceOfToken(token: string): string | undefined {
 export function loginOfToken(token: string, keyspace: string, auth: AuthState): Login | undefined {
   const [, , name = '', time, signature] = token.split('.', 5);
   const user = auth.users.get(Buffer.from(name, 'base64url').toString());
-  if (user === undefined || !auth.isEnabled) return undefined;
+  if (user === undefined || !auth.isEnabled || auth.isReleased) return undefined;
   const issuedAt = signature === undefined ? undefined : Number(time);
   const given = Buffer.from(token);
   const expected = Buffer.from(issueToken({ keyspace, issuedAt }, user, auth));

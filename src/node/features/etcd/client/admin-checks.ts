@@ -1,12 +1,12 @@
 // Validates the settings and the content that an administrator sends.
 
+import type { KeyspaceOwner } from '../../../../lib/api/admin/keyspace-owner.ts';
 import {
   KEYSPACE_LOAD_BYTES_MAX,
   KEYSPACE_LOAD_ITEMS_MAX,
   type KeyspaceChanges,
   type KeyspaceContent,
   type KeyspaceCreation,
-  type KeyspaceInheritance,
   QUOTA_BYTES_MAX,
   QUOTA_BYTES_MIN,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
@@ -22,17 +22,21 @@ import {
   raisedLimitsOf,
 } from '../../../../lib/api/keyspace/request-limits.ts';
 import { checkRestoreId } from '../../../../lib/api/keyspace/restore-ids.ts';
+import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../../lib/kernel/quantity.ts';
 import { certificateError, certificatesIn } from '../../../../lib/tls/pem.ts';
 import {
   KeyspaceAuth,
-  type KeyspaceAuthSettings,
+  KeyspaceAuthSettings,
+  type KeyspaceInheritance,
   type KeyspaceSettings as StoredSettings,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { KEY_BYTES_MAX, TTL_SECONDS_MAX } from '../etcd-limits.ts';
 
 const RETENTION_MS_MIN = 1000;
+const NO_AUTH_SETTINGS = KeyspaceAuthSettings.decode(EMPTY);
+const NO_OWNER: KeyspaceOwner = { uid: '', firstUid: '', released: false };
 
 /** A default limit is stored as 0, so that replicas of an earlier release have the same state. */
 export function storedSettingsOf(changes: KeyspaceChanges): StoredSettings {
@@ -74,17 +78,36 @@ function checkLimits(limits: Partial<RequestLimits>): void {
 export function authSettingsOf(changes: KeyspaceChanges): KeyspaceAuthSettings | undefined {
   const { authEnabled: enabled, clientAuthorities: pem } = changes;
   if (enabled === undefined && pem === undefined) return undefined;
-  if (!pem) return { enabled, clientAuthorities: pem };
+  if (!pem) return { ...NO_AUTH_SETTINGS, enabled, clientAuthorities: pem };
   if (enabled === false) throw invalid("A client authority needs the keyspace's authentication");
-  return { enabled: true, clientAuthorities: checkAuthorities(pem) };
+  return { ...NO_AUTH_SETTINGS, enabled: true, clientAuthorities: checkAuthorities(pem) };
 }
 
-export function inheritanceOf(request: KeyspaceCreation): Required<KeyspaceInheritance> {
+/** Returns undefined if the changes concern neither the owner nor its logins. */
+export function ownerSettingsOf(changes: KeyspaceChanges): KeyspaceAuthSettings | undefined {
+  const { owner, revokeLogins: revokesLogins = false } = changes;
+  if (owner === undefined && !revokesLogins) return undefined;
+  const stored = owner === null ? NO_OWNER : owner && checkOwner(owner);
+  return { ...NO_AUTH_SETTINGS, owner: stored, revokesLogins };
+}
+
+function checkOwner(owner: KeyspaceOwner): KeyspaceOwner {
+  if ([owner.uid, owner.firstUid].every((uid) => /^[!-~]{1,64}$/.test(uid))) return owner;
+  throw invalid('The uid of an owner must have 1 to 64 printable ASCII characters, and no space');
+}
+
+export function inheritanceOf(request: KeyspaceCreation): Omit<KeyspaceInheritance, 'source'> {
   const { from, restores = [], clientAuthorities: pem = '', readOnly = false } = request;
   if (from === undefined && (restores.length + pem.length > 0 || readOnly))
     throw invalid('Only an import can begin with restores, client authorities or readOnly');
   for (const id of restores) checkRestoreId(id);
-  return { restores, clientAuthorities: pem && checkAuthorities(pem), readOnly };
+  const owner = from && request.owner && { ...checkOwner(request.owner), released: true };
+  return {
+    restores: [...restores],
+    clientAuthorities: pem && checkAuthorities(pem),
+    readOnly,
+    owner,
+  };
 }
 
 /** Keeps only the certificates, in case the text also contains a private key. */

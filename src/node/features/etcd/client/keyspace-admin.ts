@@ -3,7 +3,6 @@
 import { checkKeyspaceName } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import {
   DEFAULT_KEYSPACE_SETTINGS,
-  type KeyspaceInheritance,
   type KeyspaceLease,
   type KeyspacePage,
   type KeyspaceService,
@@ -22,6 +21,7 @@ import {
   CATALOG_VERSION,
   INHERITANCE_VERSION,
   KEYSPACE_VERSION,
+  OWNER_VERSION,
   PROMPT_DROP_VERSION,
   READ_ONLY_VERSION,
   REPLACEMENT_VERSION,
@@ -30,7 +30,11 @@ import {
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { type ErrorCode, hasCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
-import { KeyspaceState } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
+import {
+  type KeyspaceAuthSettings,
+  type KeyspaceInheritance,
+  KeyspaceState,
+} from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
 import { EtcdError, etcdError, type Failure, failureOf, ignoreNotFound } from '../etcd-error.ts';
 import { START_MAX } from '../etcd-limits.ts';
@@ -46,6 +50,7 @@ import {
   decodeUsers,
   inheritanceOf,
   isWithin,
+  ownerSettingsOf,
   storedSettingsOf,
 } from './admin-checks.ts';
 import { AuthChanges } from './auth-changes.ts';
@@ -54,7 +59,7 @@ import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 import type { KeyspaceShards } from './keyspace-shards.ts';
 import { statusOf } from './keyspace-status.ts';
 import { EVERY_KEY, rangeRequest } from './ranges.ts';
-import { type RevisionFloorOptions, revisionFloor } from './revision-floor.ts';
+import { clockFloor, type RevisionFloorOptions, revisionFloor } from './revision-floor.ts';
 import { revokePermissions } from './revoke-permissions.ts';
 import { surveyKeyspaces } from './survey.ts';
 
@@ -83,9 +88,10 @@ const FEATURES = {
   amend: { subject: 'A live move', version: AMENDMENT_VERSION },
   replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
   inherit: {
-    subject: 'Restoring client authorities or the read-only mode',
+    subject: 'Restoring client authorities, an owner or the read-only mode',
     version: INHERITANCE_VERSION,
   },
+  owner: { subject: 'The owner of a keyspace', version: OWNER_VERSION },
   drop: { subject: 'Dropping a shard with its keyspace', version: PROMPT_DROP_VERSION },
   giveUp: { subject: 'Giving up a keyspace', version: CATALOG_VERSION },
 };
@@ -129,7 +135,7 @@ export class KeyspaceAdmin implements KeyspaceService {
   }
 
   async create(request: RequestOf<'create'>, limit: WaitLimit): Promise<KeyspaceStatus> {
-    const { router, random, shards } = this.#options;
+    const { clock, router, random, shards } = this.#options;
     const { name, from: { source, revision } = { source: '', revision: 0 } } = request;
     const { quotaBytes = DEFAULT_KEYSPACE_SETTINGS.quotaBytes } = checkSettings(request);
     const { retentionMs = DEFAULT_KEYSPACE_SETTINGS.retentionMs } = request;
@@ -139,6 +145,8 @@ export class KeyspaceAdmin implements KeyspaceService {
     const settings = { quotaBytes, retentionMs, ...raisedLimitsOf(request) };
     const state = { ...KeyspaceState.decode(EMPTY), id, source, ...settings };
     const inheritance = { source, ...inheritanceOf(request) };
+    const ownership = source === '' ? ownerSettingsOf(request) : undefined;
+    const lowest = ownership === undefined ? revision : clockFloor(clock);
     await this.#requireSupport(request, limit);
     if (isEssential(inheritance))
       await this.#gate.run('inherit', contextOf(name, limit), () => Promise.resolve());
@@ -156,23 +164,22 @@ export class KeyspaceAdmin implements KeyspaceService {
         if (source === '' && (await this.#find(context))?.phase === 'open')
           throw etcdError('keyspaceExists', name);
         const floor = source === '' ? this.#floor(context) : revisionFloor(this.#options, context);
-        const value = { ...state, revision: Math.max(revision, await floor) };
+        const value = { ...state, revision: Math.max(lowest, await floor) };
         const created = router.command({ case: 'create', value }, context);
         isCreated = (await created.catch(ignoreNotFound)) !== undefined;
       }
     });
+    await this.#configureAuth(name, ownership, limit);
     return await this.#inherit(await this.#statusAfter('created', name, limit), inheritance, limit);
   }
 
   async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
     const value = storedSettingsOf(checkSettings(request));
     await this.#requireSupport(request, limit);
-    const auth = authSettingsOf(request);
+    const [ownership, auth] = [ownerSettingsOf(request), authSettingsOf(request)];
     await this.#command(request.name, { case: 'configure', value }, limit);
-    if (auth !== undefined)
-      await this.#run(request.name, limit, (context) =>
-        this.#auth.apply({ case: 'configure', value: auth }, context),
-      );
+    await this.#configureAuth(request.name, ownership, limit);
+    await this.#configureAuth(request.name, auth, limit);
     return await this.#statusAfter('changed', request.name, limit);
   }
 
@@ -314,6 +321,15 @@ export class KeyspaceAdmin implements KeyspaceService {
     await (this.#gate.has('drop') ? this.#drop(name, limit) : this.#awaitPurge(name, limit));
   }
 
+  async #configureAuth(
+    name: string,
+    value: KeyspaceAuthSettings | undefined,
+    limit: WaitLimit,
+  ): Promise<void> {
+    if (value === undefined) return;
+    await this.#run(name, limit, (one) => this.#auth.apply({ case: 'configure', value }, one));
+  }
+
   async #drop(name: string, limit: WaitLimit): Promise<void> {
     if (!this.#gate.has('drop')) return;
     await this.#options.shards.drop(contextOf(name, limit)).catch((error: unknown) => {
@@ -377,7 +393,7 @@ export class KeyspaceAdmin implements KeyspaceService {
    */
   async #inherit(
     status: KeyspaceStatus,
-    inheritance: Required<KeyspaceInheritance> & { readonly source: string },
+    inheritance: KeyspaceInheritance,
     limit: WaitLimit,
   ): Promise<KeyspaceStatus> {
     const { name } = status;
@@ -408,6 +424,7 @@ export class KeyspaceAdmin implements KeyspaceService {
       this.#gate.run(feature, context, () => Promise.resolve());
     if (hasRaisedLimits(request)) await check('limits');
     if (request.readOnly !== undefined) await check('readOnly');
+    if (ownerSettingsOf(request) !== undefined) await check('owner');
   }
 
   /** Returns 0 until all nodes are upgraded, as old replicas apply a floor only to imports. */
@@ -489,6 +506,6 @@ export function contextOf(
 }
 
 /** Whether the import must fail if the cluster cannot store its inheritance yet. */
-function isEssential({ clientAuthorities, readOnly }: Required<KeyspaceInheritance>): boolean {
-  return clientAuthorities !== '' || readOnly;
+function isEssential({ clientAuthorities, readOnly, owner }: KeyspaceInheritance): boolean {
+  return clientAuthorities !== '' || readOnly || owner !== undefined;
 }

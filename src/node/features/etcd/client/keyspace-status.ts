@@ -34,6 +34,7 @@ export function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStat
     ...settings,
     ...modes,
     ...(shard.auth && { auth: shard.auth }),
+    ...(shard.owner && { owner: shard.owner }),
     ...(restores.length > 0 && { restores }),
     ...content,
     ...fullnessOf(shard, quotaBytes),

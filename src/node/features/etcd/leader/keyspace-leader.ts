@@ -261,6 +261,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
       isFull: full.some((limit) => limit !== 'leases'),
       full,
       auth: machine && summaryOf(machine.auth),
+      owner: machine?.auth.record.owner,
       epochs: [...(machine?.epochs ?? [])],
       restores: [...(machine?.restores ?? [])],
       indexBytes: machine?.indexBytesOf(machine.charged),

@@ -31,7 +31,7 @@ import type { StateReader } from '../../../core/shard/model/state-machine.ts';
 import { openRecord } from '../../../core/storage/checksum.ts';
 import { etcdError } from '../etcd-error.ts';
 import { AuthState } from './auth/auth-state.ts';
-import { withAuthorities } from './auth/change-auth.ts';
+import { withInherited } from './auth/change-auth.ts';
 import { Content } from './content.ts';
 import { withEpoch } from './epochs.ts';
 import type { Records } from './records.ts';
@@ -137,10 +137,10 @@ export class Lifecycle {
     state.maxTxnOps = settings.maxTxnOps ?? state.maxTxnOps;
   }
 
-  inherit({ source, restores, clientAuthorities, readOnly }: KeyspaceInheritance): void {
+  inherit({ source, restores, clientAuthorities, readOnly, owner }: KeyspaceInheritance): void {
     const isLoading = this.state.phase === KeyspacePhase.LOADING && source === this.state.source;
     if (isLoading) {
-      this.setAuth(withAuthorities(this.auth, clientAuthorities));
+      this.setAuth(withInherited(this.auth, { clientAuthorities, owner }));
       this.state.readOnly = readOnly;
     }
     if (isLoading || this.#replacementFrom(source) !== undefined) this.#setRestores(restores);

@@ -45,6 +45,11 @@ export class AuthState {
     return this.record.enabled;
   }
 
+  /** The owner is gone, so no password, token or certificate of the keyspace is valid. */
+  get isReleased(): boolean {
+    return this.record.owner?.released === true;
+  }
+
   get hasUsersOrRoles(): boolean {
     return this.users.size + this.roles.size > 0;
   }

@@ -48,8 +48,10 @@ export function changeAuth(auth: AuthState, command: KeyspaceAuthChange): AuthSt
 /** A keyspace keeps its own users and roles, so that a restore revives no revoked access. */
 export function importAuth(auth: AuthState, imported: KeyspaceAuth): AuthState {
   if (auth.hasUsersOrRoles) return auth;
-  const { clientAuthorities, policyRevision } = auth.record;
-  return new AuthState(KeyspaceAuth.encode({ ...imported, clientAuthorities, policyRevision }));
+  const { clientAuthorities, policyRevision, owner } = auth.record;
+  return new AuthState(
+    KeyspaceAuth.encode({ ...imported, clientAuthorities, policyRevision, owner }),
+  );
 }
 
 /** The same users and roles, with authentication enabled. */
@@ -58,8 +60,11 @@ export function enabledAuth(record: KeyspaceAuth): KeyspaceAuth {
   return { ...record, ...configure(auth, { enabled: true, clientAuthorities: undefined }) };
 }
 
-export function withAuthorities(auth: AuthState, clientAuthorities: string): AuthState {
-  return new AuthState(KeyspaceAuth.encode({ ...auth.record, clientAuthorities }));
+export function withInherited(
+  auth: AuthState,
+  inherited: Pick<KeyspaceAuth, 'clientAuthorities' | 'owner'>,
+): AuthState {
+  return new AuthState(KeyspaceAuth.encode({ ...auth.record, ...inherited }));
 }
 
 /** Sorts the names by their UTF-8 bytes, as etcd does. */
@@ -92,7 +97,7 @@ function updateOf(auth: AuthState, change: Change): Update {
     case 'disable':
       return auth.isEnabled ? { enabled: false } : undefined;
     case 'configure':
-      return configure(auth, change.value);
+      return changeOwner(auth, change.value) ?? configure(auth, change.value);
     default:
       return updateOfUser(auth, change);
   }
@@ -167,7 +172,10 @@ function updateOfRole(auth: AuthState, { case: type, value }: Change): Update {
 }
 
 /** Enabling adds `root` if it is missing, because an etcd restored from a snapshot needs it. */
-function configure(auth: AuthState, settings: KeyspaceAuthSettings): Update {
+function configure(
+  auth: AuthState,
+  settings: Pick<KeyspaceAuthSettings, 'enabled' | 'clientAuthorities'>,
+): Update {
   const { record } = auth;
   const { enabled = record.enabled, clientAuthorities = record.clientAuthorities } = settings;
   if (enabled === record.enabled && clientAuthorities === record.clientAuthorities)
@@ -176,6 +184,18 @@ function configure(auth: AuthState, settings: KeyspaceAuthSettings): Update {
   const created = { name: ROOT, password: EMPTY, roles: [], options: { noPassword: false } };
   const root = granted(auth.users.get(ROOT) ?? created, ROOT);
   return { enabled, clientAuthorities, ...withUser(auth, root) };
+}
+
+/** The node sends these settings without the others. */
+function changeOwner(
+  { record }: AuthState,
+  { owner, revokesLogins }: KeyspaceAuthSettings,
+): Update {
+  if (owner === undefined && !revokesLogins) return undefined;
+  const update = { owner: owner?.uid === '' ? undefined : (owner ?? record.owner) };
+  if (!revokesLogins) return update;
+  const users = record.users.map((user) => ({ ...user, password: EMPTY }));
+  return { ...update, users, enabled: false, clientAuthorities: '' };
 }
 
 function protectRoot(auth: AuthState, name: string): void {
