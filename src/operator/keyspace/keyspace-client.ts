@@ -2,13 +2,12 @@
 
 import { USER } from '../../lib/api/admin/auth.ts';
 import { readKeyspaceStatus } from '../../lib/api/keyspace/keyspace-codec.ts';
-import type { KeyspaceChanges, KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
+import type { KeyspaceChanges } from '../../lib/api/keyspace/keyspace-service.ts';
 import { listOf } from '../../lib/kernel/json-shape.ts';
 import { type DatabaseClient, NotFoundError } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
 import type { Stored } from './keyspace-world.ts';
-import { isAuthorityUser, markerUserOf, userPrefixOf } from './resource.ts';
-import { crossNamespaceKeyOf } from './stored-name.ts';
+import { isAuthorityUser, keyspaceOfUser, uidOfUser } from './resource.ts';
 
 export interface KeyspaceTarget {
   readonly database: DatabaseClient;
@@ -29,7 +28,7 @@ export function readKeyspace(target: KeyspaceTarget): Promise<Stored['keyspace']
 
 export async function readUsers(target: KeyspaceTarget): Promise<Stored['users']> {
   const users = await readAllUsers(target);
-  return users.filter(({ name }) => name.startsWith(userPrefixOf(target.keyspace)));
+  return users.filter(({ name }) => keyspaceOfUser(name) === target.keyspace);
 }
 
 export async function readAllUsers({
@@ -41,9 +40,14 @@ export async function readAllUsers({
   return policy.users.map(({ name, roles }) => ({ name, hasRole: roles.includes(name) }));
 }
 
+export async function deleteKeyspace({ database, node, keyspace }: KeyspaceTarget): Promise<void> {
+  const path = `/v1/keyspaces/${keyspace}`;
+  await database.request(node, { method: 'DELETE', path }).catch(ignoreNotFound);
+}
+
 export async function createKeyspace(
   { database, node, keyspace }: KeyspaceTarget,
-  settings: Partial<KeyspaceSettings>,
+  settings: KeyspaceChanges,
 ): Promise<void> {
   const body = { name: keyspace, ...settings };
   await database.request(node, { method: 'POST', path: '/v1/keyspaces', body });
@@ -80,11 +84,6 @@ export async function grantUser(
 
 /** Revokes the client CA last, because only that step needs the keyspace to be available. */
 export async function revokeUsers(target: KeyspaceTarget, users: readonly string[]): Promise<void> {
-  if (users.length > 0 && crossNamespaceKeyOf(target.keyspace) !== undefined) {
-    // Delete the roles first to make room for the marker user: a tenant can fill the policy.
-    for (const user of users) await deleteFromPolicy(target, `roles/${user}`);
-    await createUser(target, markerUserOf(target.keyspace));
-  }
   for (const user of users.filter((one) => !isAuthorityUser(one))) await deleteUser(target, user);
   for (const user of users.filter(isAuthorityUser)) {
     await configureKeyspace(target, { clientAuthorities: '' }).catch(ignoreNotFound);
@@ -92,14 +91,13 @@ export async function revokeUsers(target: KeyspaceTarget, users: readonly string
   }
 }
 
-/** Afterwards only the cluster's users reach the keyspace, and no password of a tenant does. */
-export async function closeKeyspace(target: KeyspaceTarget): Promise<void> {
-  const settings = { clientAuthorities: '', authEnabled: false };
-  await configureKeyspace(target, settings).catch(ignoreNotFound);
+/** Ends the access of the users, and keeps them, because they may be all that names the owner. */
+export async function deleteRoles(target: KeyspaceTarget, users: readonly string[]): Promise<void> {
+  for (const user of users.filter(uidOfUser)) await deleteFromPolicy(target, `roles/${user}`);
 }
 
 /** Deletes the role first, because a later reconcile finds unfinished work through the user. */
-export async function deleteUser(target: KeyspaceTarget, user: string): Promise<void> {
+async function deleteUser(target: KeyspaceTarget, user: string): Promise<void> {
   for (const item of [`roles/${user}`, `users/${user}`]) await deleteFromPolicy(target, item);
 }
 

@@ -26,12 +26,15 @@ import { describeProtection } from '../status/protection.ts';
 import { isStopped } from '../status/restore-status.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
 import { type BackedUp, settle, WITHOUT_CLUSTER } from './backed-up.ts';
+import { withdrawDecision } from './decisions.ts';
 import { fullConditionOf, NOT_REPORTED } from './full-condition.ts';
 import { deleteIssuerObjects, inClusterNamespace, isCertificateOf } from './issuer-objects.ts';
 import {
   configureKeyspace,
   createKeyspace,
   createUser,
+  deleteKeyspace,
+  deleteRoles,
   grantUser,
   type KeyspaceTarget,
   readUsers,
@@ -39,16 +42,19 @@ import {
   trustAuthority,
 } from './keyspace-client.ts';
 import { authoritySecretOf, withKeyPair } from './keyspace-objects.ts';
-import type { KeyspaceAction } from './keyspace-world.ts';
+import { existingIn, type KeyspaceAction, type KeyspaceWorld } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
+import { mayDelete, needsRelease } from './ownership.ts';
 import {
   describeCappedQuota,
   describeForeign,
   describeOversizedKey,
   planKeyspace,
 } from './plan-keyspace.ts';
+import { releaseKeyspace } from './release-keyspace.ts';
 import {
   authorityUserOf,
+  deletesData,
   FINALIZER,
   isObjectOf,
   type MatrixKVKeyspace,
@@ -163,21 +169,10 @@ function exportReady(
 async function provide(cluster: World | undefined, context: Context): Promise<Finding> {
   const { resource } = context;
   if (cluster === undefined) return describeNotFound(resource);
-  const world = await observeKeyspace({ resource, cluster }, context);
+  const world = await observeReleased(cluster, context);
   context.full = fullConditionOf(world);
   const { actions, problem } = planKeyspace(world);
   for (const action of actions) await execute(action, { cluster, context });
-  // The Secret is written after the keyspace, so it shows that an earlier keyspace was lost.
-  if (world.secret !== undefined && actions.some(({ type }) => type === 'create')) {
-    const message =
-      'the keyspace was missing, and is now empty: to get its data back, apply a MatrixKVRestore with replace';
-    context.events.record({
-      about: resource,
-      type: 'Warning',
-      reason: 'KeyspaceRecreated',
-      message,
-    });
-  }
   const caveats = [describeCappedQuota(world), describeOversizedKey(world)].filter(Boolean);
   const message = `clients can connect with Secret ${objectName(resource)}`;
   return (
@@ -186,30 +181,46 @@ async function provide(cluster: World | undefined, context: Context): Promise<Fi
   );
 }
 
+/** The access of a former owner ends first, whatever else stops this resource. */
+async function observeReleased(cluster: World, context: Context): Promise<KeyspaceWorld> {
+  const input = { resource: context.resource, cluster };
+  const world = await observeKeyspace(input, context);
+  const existing = existingIn(world);
+  if (existing === undefined || cluster.spec.isPaused || !needsRelease(world, existing))
+    return world;
+  await releaseKeyspace(targetOf(cluster, context), cluster.cluster);
+  return await observeKeyspace(input, context);
+}
+
 /**
- * Revokes access and removes the finalizer, or returns why it cannot yet. Garbage collection then
- * removes the resource's objects.
+ * Releases or deletes the keyspace and removes the finalizer, or returns why it cannot yet. Garbage
+ * collection then removes the resource's objects.
  */
 async function finalize(
   cluster: World | undefined,
   context: Context,
 ): Promise<Finding | undefined> {
+  const { resource, kube } = context;
   if (cluster !== undefined) {
     if (trustedDatabaseOf(cluster) === undefined) {
       return no('Revoking', describeUnavailable(cluster).message);
     }
     const target = targetOf(cluster, context);
     // Always include the resource's own user, because an interrupted grant leaves only its role.
-    const own = newUserOf(context.resource);
-    const users = new Set([own, ...(await readUsers(target)).map(({ name }) => name)]);
-    await revokeUsers(target, [...users]);
-    if (isCrossNamespace(context.resource))
-      await deleteIssuerObjects(context.kube, {
-        cluster: cluster.cluster,
-        keyspace: target.keyspace,
-      });
+    const users = (await readUsers(target)).map(({ name }) => name);
+    await deleteRoles(target, [newUserOf(resource), ...users]);
+    if (deletesData(resource)) {
+      if (cluster.spec.isPaused) return no('Revoking', 'the cluster has spec.paused');
+      const world = await observeKeyspace({ resource, cluster }, context);
+      if (!('users' in world.stored)) return no('Revoking', world.stored.message);
+      const existing = existingIn(world);
+      if (existing !== undefined && mayDelete(world, existing)) await deleteKeyspace(target);
+    }
+    await releaseKeyspace(target, cluster.cluster);
+    if (isCrossNamespace(resource))
+      await deleteIssuerObjects(kube, { cluster: cluster.cluster, keyspace: target.keyspace });
   }
-  const finalizers = context.resource.metadata.finalizers?.filter((name) => name !== FINALIZER);
+  const finalizers = resource.metadata.finalizers?.filter((name) => name !== FINALIZER);
   await patchMetadata(context, { finalizers });
   return undefined;
 }
@@ -242,13 +253,23 @@ async function execute(
         finalizers: [...(context.resource.metadata.finalizers ?? []), FINALIZER],
       });
     case 'mark-stored': {
-      const annotations = { [STORED_IN]: cluster.cluster.metadata.uid };
+      const annotations = { [STORED_IN]: context.resource.metadata.uid };
       return patchMetadata(context, { annotations });
     }
     case 'create':
       return createKeyspace(targetOf(cluster, context), action.settings);
     case 'configure':
       return configureKeyspace(targetOf(cluster, context), action.settings);
+    case 'adopt':
+      return configureKeyspace(targetOf(cluster, context), action.changes);
+    case 'withdraw-adoption': {
+      const keyspace = storedNameOf(context.resource);
+      return withdrawDecision(context.kube, {
+        cluster: cluster.cluster,
+        decision: 'adopt',
+        keyspace,
+      });
+    }
     case 'grant':
       return grantUser(targetOf(cluster, context), action.user);
     case 'revoke':

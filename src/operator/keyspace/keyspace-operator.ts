@@ -4,20 +4,25 @@
 import { KEYSPACE_USAGE } from '../../lib/api/admin/activity.ts';
 import { listOf } from '../../lib/kernel/json-shape.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
+import type { ClusterCondition } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
+import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
 import { Admissions } from '../execute/admissions.ts';
 import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
+import type { KubeObject } from '../kube/objects.ts';
+import { conditionOf } from '../model/world.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
 import { hasOnlyNewPeriod, needsReconcile } from './backed-up.ts';
 import { type ClusterChange, concernsKeyspaces } from './cluster-changes.ts';
 import { isOutdated } from './full-condition.ts';
 import { type KeyspaceControllerOptions, reconcileKeyspace } from './keyspace-controller.ts';
-import { NamespaceRevoker } from './namespace-revoker.ts';
-import { ALL_KEYSPACES } from './resource.ts';
+import { KeyspaceSweeper } from './keyspace-sweeper.ts';
+import { ALL_KEYSPACES, type MatrixKVKeyspace } from './resource.ts';
+import { ResourceLocks } from './resource-locks.ts';
 import { storedNameOf } from './stored-name.ts';
 
 export type KeyspaceOperatorOptions = Omit<KeyspaceControllerOptions, 'kube' | 'admissions'> &
@@ -29,7 +34,7 @@ export class KeyspaceOperator {
   readonly #database: DatabaseClient;
   readonly #backedUpOf: KeyspaceOperatorOptions['backedUpOf'];
   readonly #queue: WorkQueue;
-  readonly #revoker: NamespaceRevoker;
+  readonly #sweeper: KeyspaceSweeper;
   readonly #watches: OptionalWatches;
 
   constructor(options: KeyspaceOperatorOptions) {
@@ -41,16 +46,20 @@ export class KeyspaceOperator {
     const readCluster: typeof options.readCluster = async (key) =>
       isWatched(key) ? await options.readCluster(key) : undefined;
     const common = { ...options, kube, readCluster, admissions: new Admissions() };
-    this.#revoker = new NamespaceRevoker({
+    const locks = new ResourceLocks();
+    this.#sweeper = new KeyspaceSweeper({
       ...common,
-      untilReconciled: (key) => this.#queue.untilRunEnds(formatKey(key)),
+      locks,
+      resourcesOf: (cluster) => this.#watches.resourcesOf(KINDS.keyspace, cluster),
     });
     this.#queue = new WorkQueue({
       ...options,
       // This queue exports no metrics, because the queue metrics describe only clusters.
       observer: { log: options.observer.log, metrics: NOOP_OBSERVER.metrics },
       work: async (key) => {
-        const delayMs = await reconcileKeyspace(parseKey(key), common);
+        const delayMs = await locks.run(parseKey(key), () =>
+          reconcileKeyspace(parseKey(key), common),
+        );
         if (delayMs !== undefined) this.#queue.addAfter(key, delayMs);
       },
     });
@@ -62,7 +71,13 @@ export class KeyspaceOperator {
   /** Only the leader may call this. It reconciles every resource that exists or appears. */
   start(): void {
     this.#watches.watch({ kind: KINDS.keyspace }, (resource, change, previous) => {
+      this.#sweeper.resourceChanged(resource);
       if (change === 'gone' || !hasOnlyNewPeriod(resource, previous)) this.#add(keyOf(resource));
+    });
+    // A keyspace that is restored opens released, and rejects its logins until the next reconcile.
+    this.#watches.watch({ kind: KINDS.restore }, (restore, _change, previous) => {
+      const [before, after] = [previous, restore].map(completionOf);
+      if (previous && before !== after) this.#addAll(clusterKeyOf(restore));
     });
     this.#watches.watch({ kind: KINDS.service, labelSelector: ALL_KEYSPACES }, ({ metadata }) => {
       const name = metadata.labels?.[LABELS.instance];
@@ -71,8 +86,8 @@ export class KeyspaceOperator {
   }
 
   clusterChanged(change: ClusterChange): void {
-    if (!concernsKeyspaces(change)) return;
-    for (const key of this.#watches.keysOf(KINDS.keyspace, keyOf(change.cluster))) this.#add(key);
+    if (change.previous === undefined) this.#sweeper.forget(keyOf(change.cluster));
+    if (concernsKeyspaces(change)) this.#addAll(keyOf(change.cluster));
   }
 
   /** Requeues the cluster's keyspaces, or the named one, if their status has become outdated. */
@@ -85,32 +100,45 @@ export class KeyspaceOperator {
 
   /** Runs the cluster-wide keyspace checks through a node that has just responded. */
   checkCluster(cluster: ObjectKey, node: NodeEndpoint): void {
-    void this.#revoker.check(cluster, node);
-    void this.#checkFullness(cluster, node);
+    void this.#check(cluster, node);
     this.backupsChanged(cluster);
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#queue.close(), this.#revoker.close(), this.#watches.close()]);
+    await Promise.all([this.#queue.close(), this.#sweeper.close(), this.#watches.close()]);
   }
 
   /**
-   * Requeues the keyspaces whose `Full` condition is outdated. One request covers all keyspaces of
-   * a cluster, and wakes none of them from hibernation. Never rejects.
+   * Sweeps the cluster, and requeues the resources whose keyspace has vanished or whose `Full` is
+   * outdated. One request covers all keyspaces, and wakes none from hibernation. Never rejects.
    */
-  async #checkFullness(cluster: ObjectKey, node: NodeEndpoint): Promise<void> {
-    const resources = this.#watches.resourcesOf(KINDS.keyspace, cluster);
-    if (resources.length === 0) return;
+  async #check(key: ObjectKey, node: NodeEndpoint): Promise<void> {
     // The cluster's next reconcile tries again, and reports a node that does not respond.
     const stats = await this.#database.get(node, STATS).catch(() => undefined);
     if (stats === undefined) return;
-    const limits = new Map(stats.keyspaces.map(({ name, full }) => [name, full]));
-    for (const resource of resources)
-      if (isOutdated(resource, limits.get(storedNameOf(resource)) ?? []))
-        this.#add(keyOf(resource));
+    const limits = new Map(stats.keyspaces.map(({ name, full }) => [name, full ?? []]));
+    const resources: readonly MatrixKVKeyspace[] = this.#watches.resourcesOf(KINDS.keyspace, key);
+    for (const resource of resources) {
+      const full = limits.get(storedNameOf(resource));
+      const hasVanished = full === undefined && conditionOf(resource, 'Ready')?.status === 'True';
+      if (hasVanished || isOutdated(resource, full ?? [])) this.#add(keyOf(resource));
+    }
+    await this.#sweeper.sweep({ key, node, keyspaces: [...limits.keys()] });
+  }
+
+  #addAll(cluster: ObjectKey): void {
+    for (const key of this.#watches.keysOf(KINDS.keyspace, cluster)) this.#add(key);
   }
 
   #add(key: ObjectKey): void {
     this.#queue.add(formatKey(key));
   }
+}
+
+function completionOf(
+  restore:
+    | (KubeObject & { readonly status?: { readonly conditions?: readonly ClusterCondition[] } })
+    | undefined,
+): string | undefined {
+  return restore && conditionOf(restore, 'Complete')?.status;
 }

@@ -17,7 +17,10 @@ export type UserInput = KeyspaceInput & Partial<Pick<KeyspaceWorld, 'secret' | '
 export function userOf(input: UserInput): string {
   const { resource, stored } = input;
   const user = publishedUserOf(input);
-  const isRevoked = stored && 'users' in stored && !stored.users.some(({ name }) => name === user);
+  const isRevoked =
+    stored &&
+    'users' in stored &&
+    !stored.users.some(({ name, hasRole }) => name === user && hasRole);
   const isOwn = user.startsWith(userPrefixOf(storedNameOf(resource)));
   return isOwn && !isRevoked ? user : newUserOf(resource);
 }

@@ -1,6 +1,11 @@
 // What one reconcile knows about a MatrixKVKeyspace, and what it plans.
 
-import type { KeyspaceSettings, KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
+import type {
+  KeyspaceChanges,
+  KeyspaceCreation,
+  KeyspaceSettings,
+  KeyspaceStatus,
+} from '../../lib/api/keyspace/keyspace-service.ts';
 import type { CertificateProfile } from '../cluster/tls-names.ts';
 import type { Certificate, KubeObject, Secret } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';
@@ -27,11 +32,24 @@ export interface KeyspaceWorld extends KeyspaceInput {
 }
 
 export interface Stored {
-  readonly keyspace:
-    | Pick<KeyspaceStatus, 'phase' | 'full' | 'auth' | 'oversizedPutBytes' | keyof KeyspaceSettings>
-    | undefined;
+  readonly keyspace: Existing['keyspace'] | undefined;
   /** The users of this resource and of earlier ones with its name. */
   readonly users: readonly { readonly name: string; readonly hasRole: boolean }[];
+}
+
+export interface Existing extends Pick<Stored, 'users'> {
+  readonly keyspace: Pick<
+    KeyspaceStatus,
+    | 'phase'
+    | 'source'
+    | 'keys'
+    | 'sizeBytes'
+    | 'full'
+    | 'auth'
+    | 'owner'
+    | 'oversizedPutBytes'
+    | keyof KeyspaceSettings
+  >;
 }
 
 export type KeyspaceAction =
@@ -46,8 +64,12 @@ export type KeyspaceAction =
   /** Creates a client authority, lets the keyspace trust it, and then writes its Secret. */
   | { readonly type: 'create-authority' }
   | { readonly type: 'trust'; readonly pem: string }
-  | { readonly type: 'annotate-cluster' | 'add-finalizer' | 'mark-stored' }
-  | { readonly type: 'create' | 'configure'; readonly settings: Partial<KeyspaceSettings> }
+  | { readonly type: 'annotate-cluster' | 'add-finalizer' | 'mark-stored' | 'withdraw-adoption' }
+  | {
+      readonly type: 'create' | 'configure';
+      readonly settings: Partial<KeyspaceSettings> & Pick<KeyspaceCreation, 'owner'>;
+    }
+  | { readonly type: 'adopt'; readonly changes: Pick<KeyspaceChanges, 'owner' | 'revokeLogins'> }
   | { readonly type: 'grant' | 'revoke'; readonly user: string };
 
 export interface KeyspacePlan {
@@ -55,4 +77,11 @@ export interface KeyspacePlan {
   readonly actions: readonly KeyspaceAction[];
   /** Why the keyspace is not ready even after the actions. */
   readonly problem?: Finding | undefined;
+}
+
+/** Undefined if the keyspace does not exist, or could not be read. */
+export function existingIn({ stored }: Pick<KeyspaceWorld, 'stored'>): Existing | undefined {
+  return 'users' in stored && stored.keyspace
+    ? { ...stored, keyspace: stored.keyspace }
+    : undefined;
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_KEYSPACE_SETTINGS } from '../../lib/api/keyspace/keyspace-service.ts';
 import { must } from '../../lib/kernel/assert.ts';
-import { KEYSPACE_AUTH_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { KEYSPACE_AUTH_VERSION, OWNER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { authoritiesIn } from '../../lib/tls/chain.ts';
 import { createAuthority } from '../../lib/tls/issue.ts';
 import { DAY_MS, TestAuthority } from '../../lib/tls/testing/test-authority.ts';
@@ -24,7 +24,8 @@ import {
   serviceOf,
   withKeyPair,
 } from './keyspace-objects.ts';
-import type { KeyspaceWorld, Stored } from './keyspace-world.ts';
+import type { Existing, KeyspaceWorld, Stored } from './keyspace-world.ts';
+import { claimOf, mayDelete } from './ownership.ts';
 import { describeCappedQuota, describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
 import {
   authorityUserOf,
@@ -35,9 +36,15 @@ import {
 } from './resource.ts';
 
 const USER = 'matrixkvkeyspace:tenant:uid-1';
+const TEAM_USER = 'matrixkvkeyspace:4ns-team-tenant:uid-1';
 const URI = `matrixkv://demo-0a1b2c3d/user/${USER}`;
-const OPEN = { phase: 'open', ...DEFAULT_KEYSPACE_SETTINGS } as const;
-const RESTORED = { state: 'restored' } as const;
+const OPEN = {
+  phase: 'open',
+  source: '',
+  keys: 0,
+  sizeBytes: 0,
+  ...DEFAULT_KEYSPACE_SETTINGS,
+} as const;
 const ANNOTATIONS = { [KEYSPACES_ANNOTATION]: 'true' };
 const RESOURCE: MatrixKVKeyspace = {
   apiVersion: 'matrixkv.io/v1alpha1',
@@ -88,7 +95,7 @@ test('only the settings in the spec are enforced', async () => {
   assert.deepEqual(stepsWith({ maxTxnOps: 256 }), ['configure']);
 });
 
-test('a keyspace that has vanished is created again only in a new cluster, or on request', async () => {
+test('a keyspace that has vanished is created again only on request', async () => {
   const world = await settled(withTls());
   const missing = { ...world, stored: { ...world.stored, keyspace: undefined } };
   const marked = (from: KeyspaceWorld, annotations: Record<string, string>): KeyspaceWorld => ({
@@ -100,11 +107,69 @@ test('a keyspace that has vanished is created again only in a new cluster, or on
   assert.deepEqual(stepsOf(marked(world, {})), ['mark-stored']);
   const earlier = { [STORED_IN]: 'an-earlier-cluster' };
   assert.deepEqual(stepsOf(marked(world, earlier)), ['mark-stored']);
-  assert.deepEqual(stepsOf(marked(missing, earlier)), ['create', 'mark-stored']);
-  // The backup of the cluster has lacked the keyspace.
-  const restored = { ...missing, cluster: { ...world.cluster, restore: RESTORED } };
-  assert.deepEqual(stepsOf(marked(restored, earlier)), ['KeyspaceLost']);
-  assert.deepEqual(stepsOf(marked(restored, {})), ['create', 'mark-stored']);
+  assert.deepEqual(stepsOf(marked(missing, earlier)), ['KeyspaceLost']);
+});
+
+test('a resource gets an existing keyspace only as its owner, or with consent', () => {
+  const owner = { uid: 'uid-0', firstUid: 'uid-0', released: true };
+  const [used, owned] = [{ keys: 1 }, { keys: 1, owner }];
+  const [copied, restored] = ['etcd at a:2379', 'keyspace a of backup b (c)'].map((source) => ({
+    ...used,
+    source,
+  }));
+  const [mark, adopting] = [{ [STORED_IN]: 'uid-0' }, { adoptExisting: true }];
+  // The claims in the cluster's namespace, in another one, and there with consent.
+  const cases: readonly (readonly [object | undefined, object, string])[] = [
+    [{ owner: { ...owner, uid: 'uid-1' } }, {}, 'own own own'],
+    [owned, {}, 'foreign foreign takeover'],
+    [{ owner }, {}, 'foreign foreign takeover'],
+    [owned, { spec: adopting }, 'takeover foreign takeover'],
+    [owned, { annotations: mark }, 'own foreign adoption'],
+    [owned, { annotations: { [STORED_IN]: 'another' } }, 'foreign foreign takeover'],
+    [{}, {}, 'own foreign takeover'],
+    [used, {}, 'foreign foreign takeover'],
+    [used, { annotations: mark }, 'own foreign takeover'],
+    [used, { user: 'uid-1' }, 'own own own'],
+    [copied, {}, 'own foreign adoption'],
+    [copied, { user: 'uid-0' }, 'foreign foreign takeover'],
+    [restored, {}, 'own foreign takeover'],
+  ];
+  const cluster = atVersion(withTls(), OWNER_VERSION);
+  const consenting = (uid: string): KeyspaceWorld => {
+    const annotations = { 'adopt.matrixkv.io/4ns-team-tenant': uid };
+    const metadata = { ...cluster.cluster.metadata, annotations };
+    return fromTeam({ ...cluster, cluster: { ...cluster.cluster, metadata } });
+  };
+  for (const [change, facts, expected] of cases) {
+    const { spec, annotations, user } = Object(facts);
+    const claims = [fresh(cluster), consenting('uid-9'), consenting('uid-1')].map((from, index) => {
+      const metadata = { ...from.resource.metadata, annotations };
+      const resource = { ...from.resource, metadata, spec: { ...from.resource.spec, ...spec } };
+      const name = (index === 0 ? USER : TEAM_USER).replace('uid-1', user);
+      const users = user ? [{ name, hasRole: true }] : [];
+      const stored: Existing = { keyspace: { ...OPEN, ...change }, users };
+      const world = { ...from, resource, stored };
+      const claim = claimOf(world, stored);
+      if (claim === 'foreign') assert.deepEqual(stepsOf(world), ['KeyspaceRetained']);
+      assert.equal(mayDelete(world, stored), stored.keyspace.owner?.uid === 'uid-1');
+      return claim;
+    });
+    assert.equal(claims.join(' '), expected, JSON.stringify([change, facts]));
+  }
+});
+
+test('an adoption waits for a cluster that can end the logins of the former owner', () => {
+  const auth = { enabled: false, users: 1, roles: 0, clientAuthorities: [] };
+  const resource = { ...RESOURCE, spec: { adoptExisting: true } };
+  const world = {
+    ...fresh(withTls()),
+    resource,
+    stored: { keyspace: { ...OPEN, auth }, users: [] },
+  };
+  assert.deepEqual(stepsOf(world), ['ClusterVersionTooLow']);
+  const { actions } = planKeyspace({ ...world, cluster: atVersion(world.cluster, OWNER_VERSION) });
+  const owner = { uid: 'uid-1', firstUid: 'uid-1', released: false };
+  assert.deepEqual(actions[3], { type: 'adopt', changes: { owner, revokeLogins: true } });
 });
 
 test('a key that exceeds the limit on requests is reported, and the keyspace stays ready', async () => {
@@ -185,11 +250,11 @@ test('a resource with a new uid keeps the user of its Secret, unless that was re
   const resource = { ...world.resource, metadata: { ...world.resource.metadata, uid: 'uid-2' } };
   const secret = { ...world.secret, ...secretOf(resource), data: world.secret?.data ?? {} };
   const restored = { ...world, resource, secret, service: serviceOf({ ...world, resource }) };
-  assert.deepEqual(stepsOf(restored), []);
+  assert.deepEqual(stepsOf(restored), ['mark-stored']);
   const unavailable = { ...restored, stored: no('ClusterNotAvailable', '') };
   assert.deepEqual(stepsOf(unavailable), ['ClusterNotAvailable']);
   const revoked = { ...restored, stored: { keyspace: OPEN, users: [] } };
-  assert.deepEqual(stepsOf(revoked), ['grant', 'issue Secret']);
+  assert.deepEqual(stepsOf(revoked), ['grant', 'mark-stored', 'issue Secret']);
   assert.equal(Object(planKeyspace(revoked).actions[0]).user, 'matrixkvkeyspace:tenant:uid-2');
 });
 
@@ -323,7 +388,10 @@ test("the cluster's cap lowers a requested, a default and an existing quota", ()
   const world = fromTeam(withTls());
   const settingsWith = (quota: string | undefined, quotaBytes?: number): unknown => {
     const resource = { ...world.resource, spec: { ...world.resource.spec, quota } };
-    const stored = { keyspace: quotaBytes ? { ...OPEN, quotaBytes } : undefined, users: [] };
+    const stored = {
+      keyspace: quotaBytes ? { ...OPEN, quotaBytes } : undefined,
+      users: [{ name: TEAM_USER, hasRole: true }],
+    };
     const { actions } = planKeyspace({ ...world, resource, stored });
     assert.equal(describeCappedQuota({ ...world, resource }) !== undefined, quota === '4Gi');
     return actions.find((action) => 'settings' in action)?.settings;
@@ -380,7 +448,7 @@ function fromTeam(world: World): KeyspaceWorld {
 
 /** Everything exists, and the old authority has signed the certificate. */
 async function settled(cluster: World): Promise<KeyspaceWorld> {
-  const annotations = { [STORED_IN]: cluster.cluster.metadata.uid ?? '' };
+  const annotations = { [STORED_IN]: 'uid-1' };
   const metadata = { ...RESOURCE.metadata, annotations, finalizers: [FINALIZER] };
   const resource = { ...RESOURCE, metadata };
   const input = { resource, cluster: { ...cluster, cluster: annotated(cluster.cluster) } };

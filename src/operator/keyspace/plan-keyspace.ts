@@ -5,6 +5,7 @@ import {
   type KeyspaceSettings,
 } from '../../lib/api/keyspace/keyspace-service.ts';
 import { recommendedMiB, requestLimitsOf } from '../../lib/api/keyspace/request-limits.ts';
+import { OWNER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { findAllowed } from '../cluster/allowed-namespaces.ts';
 import { hasLabels } from '../cluster/ownership.ts';
@@ -13,14 +14,23 @@ import type { KubeObject } from '../kube/objects.ts';
 import { requiresTls } from '../model/tls-mode.ts';
 import { covers, isCovered } from '../objects/is-covered.ts';
 import { type Finding, no } from '../status/finding.ts';
-import { describeRestored } from '../status/restore-status.ts';
+import { decisionOn } from './decisions.ts';
 import { inClusterNamespace, isCertificateOf } from './issuer-objects.ts';
 import { serviceOf } from './keyspace-objects.ts';
 import { userOf } from './keyspace-user.ts';
-import type { KeyspaceAction, KeyspacePlan, KeyspaceWorld, Stored } from './keyspace-world.ts';
+import {
+  type Existing,
+  existingIn,
+  type KeyspaceAction,
+  type KeyspacePlan,
+  type KeyspaceWorld,
+  type Stored,
+} from './keyspace-world.ts';
+import { claimOf, describeRetained, recordsOwners } from './ownership.ts';
 import { planAuthority } from './plan-authority.ts';
 import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
 import {
+  deletesData,
   FINALIZER,
   hasClientAuthority,
   isAuthorityUser,
@@ -30,11 +40,11 @@ import {
   STORED_IN,
   settingsOf,
 } from './resource.ts';
-import { isCrossNamespace } from './stored-name.ts';
+import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 
 export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const { stored } = world;
-  const blocker = blockerOf(world);
+  const blocker = blockerOf(world) ?? describeUnclaimed(world);
   if (blocker !== undefined) return { actions: [], problem: blocker };
   const objects = [...planService(world), ...planIssuer(world)];
   const database = 'users' in stored ? planStored(world, stored) : { actions: [], problem: stored };
@@ -96,32 +106,80 @@ function planService(world: KeyspaceWorld): readonly KeyspaceAction[] {
   return actions;
 }
 
-function planStored(world: KeyspaceWorld, { keyspace, users }: Stored): KeyspacePlan {
-  const { resource, cluster } = world;
-  const user = userOf(world);
-  // Old users can outlive a restore, a removed finalizer, or a cluster that kept its volumes.
-  const earlier = users.filter(({ name }) => name !== user && !isAuthorityUser(name));
-  const actions = earlier.map(({ name }): KeyspaceAction => ({ type: 'revoke', user: name }));
-  if (clientTlsOf(cluster) !== undefined) {
-    if (!resource.metadata.finalizers?.includes(FINALIZER)) actions.push({ type: 'add-finalizer' });
-    const isGranted = users.some(({ name, hasRole }) => name === user && hasRole);
-    if (!isGranted) actions.push({ type: 'grant', user });
-  }
-  const settings = cappedSettingsOf(world, keyspace);
-  if (keyspace === undefined) {
-    const problem = describeLoss(world);
-    if (problem === undefined) actions.push({ type: 'create', settings }, { type: 'mark-stored' });
-    return { actions, problem };
-  }
+function planStored(world: KeyspaceWorld, stored: Stored): KeyspacePlan {
+  const existing = existingIn(world);
+  if (existing === undefined) return planCreation(world, stored);
+  const { keyspace } = existing;
   if (keyspace.phase !== 'open') {
     const state = keyspace.phase === 'loading' ? 'restored or copied' : 'deleted';
-    return { actions, problem: no('KeyspaceNotOpen', `the keyspace is being ${state}`) };
+    return { actions: [], problem: no('KeyspaceNotOpen', `the keyspace is being ${state}`) };
   }
-  if (resource.metadata.annotations?.[STORED_IN] !== cluster.cluster.metadata.uid)
+  const { resource, cluster } = world;
+  const actions = [
+    ...planFinalizer(world),
+    ...planOwner(world, existing),
+    ...planUsers(world, stored),
+  ];
+  if (resource.metadata.annotations?.[STORED_IN] !== resource.metadata.uid)
     actions.push({ type: 'mark-stored' });
+  if (decisionOn(cluster.cluster, 'adopt', storedNameOf(resource)) !== undefined)
+    actions.push({ type: 'withdraw-adoption' });
+  const settings = cappedSettingsOf(world, keyspace);
   if (!covers({ ...keyspace, ...requestLimitsOf(keyspace) }, settings))
     actions.push({ type: 'configure', settings });
   return { actions };
+}
+
+/** A lost keyspace is not recreated, because clients would see all their keys as deleted. */
+function planCreation(world: KeyspaceWorld, stored: Stored): KeyspacePlan {
+  const { name, namespace = 'default', annotations, uid = '' } = world.resource.metadata;
+  if (annotations?.[STORED_IN] !== undefined) {
+    const message = `the keyspace no longer exists: apply a MatrixKVRestore for it, or get an empty one with kubectl annotate mkvkeyspace -n ${namespace} ${name} ${STORED_IN}-`;
+    return { actions: [], problem: no('KeyspaceLost', message) };
+  }
+  const owner = recordsOwners(world.cluster) && { owner: { uid, firstUid: uid, released: false } };
+  const settings = { ...cappedSettingsOf(world, undefined), ...owner };
+  const access = [...planFinalizer(world), ...planUsers(world, stored)];
+  return { actions: [...access, { type: 'create', settings }, { type: 'mark-stored' }] };
+}
+
+/** Without TLS or data to delete, the sweeper does all that a deletion needs. */
+function planFinalizer({ resource, cluster }: KeyspaceWorld): readonly KeyspaceAction[] {
+  const isNeeded = clientTlsOf(cluster) !== undefined || deletesData(resource);
+  const isPresent = resource.metadata.finalizers?.includes(FINALIZER) === true;
+  return isNeeded && !isPresent ? [{ type: 'add-finalizer' }] : [];
+}
+
+function planOwner(world: KeyspaceWorld, existing: Existing): readonly KeyspaceAction[] {
+  const { uid = '' } = world.resource.metadata;
+  const { owner: recorded } = existing.keyspace;
+  if (!recordsOwners(world.cluster) || (recorded?.uid === uid && !recorded.released)) return [];
+  const owner = { uid, firstUid: recorded?.firstUid ?? uid, released: false };
+  const revokeLogins = claimOf(world, existing) === 'takeover';
+  return [{ type: 'adopt', changes: { owner, revokeLogins } }];
+}
+
+function planUsers(world: KeyspaceWorld, { users }: Stored): readonly KeyspaceAction[] {
+  const user = userOf(world);
+  // Old users can outlive a restore, a removed finalizer, or a cluster that kept its volumes.
+  const earlier = users.filter(({ name }) => name !== user && !isAuthorityUser(name));
+  const revocations = earlier.map(({ name }): KeyspaceAction => ({ type: 'revoke', user: name }));
+  const isGranted = users.some(({ name, hasRole }) => name === user && hasRole);
+  const needsGrant = clientTlsOf(world.cluster) !== undefined && !isGranted;
+  return needsGrant ? [...revocations, { type: 'grant', user }] : revocations;
+}
+
+/** Why the resource gets nothing of the keyspace that has its name. */
+function describeUnclaimed(world: KeyspaceWorld): Finding | undefined {
+  const existing = existingIn(world);
+  if (existing?.keyspace.phase !== 'open') return undefined;
+  const claim = claimOf(world, existing);
+  if (claim === 'foreign') return describeRetained(world, existing);
+  const { users = 0, clientAuthorities = [] } = existing.keyspace.auth ?? {};
+  const hasLogins = users + clientAuthorities.length > 0;
+  if (claim !== 'takeover' || !hasLogins || recordsOwners(world.cluster)) return undefined;
+  const message = `the adoption must end the keyspace's logins, which needs cluster version ${OWNER_VERSION}: raise spec.version of the cluster, and wait until all nodes run it`;
+  return no('ClusterVersionTooLow', message);
 }
 
 /** A quota above the namespace's cap is lowered, not rejected, so existing keyspaces obey too. */
@@ -138,18 +196,6 @@ function cappedSettingsOf(
 function quotaCapOf({ resource, cluster }: KeyspaceWorld): number {
   if (!isCrossNamespace(resource)) return Infinity;
   return findAllowed(cluster.cluster, resource.metadata.namespace)?.quotaBytesMax ?? Infinity;
-}
-
-/** A lost keyspace is not recreated, because clients would see all their keys as deleted. */
-function describeLoss({ resource, cluster }: KeyspaceWorld): Finding | undefined {
-  const { name, namespace = 'default', annotations } = resource.metadata;
-  const uid = annotations?.[STORED_IN];
-  if (uid === undefined) return undefined;
-  // A new cluster is meant to be empty, unless it was restored.
-  const isRestored = describeRestored(cluster)?.status === 'True';
-  if (uid !== cluster.cluster.metadata.uid && !isRestored) return undefined;
-  const message = `the keyspace no longer exists: apply a MatrixKVRestore for it, or get an empty one with kubectl annotate mkvkeyspace -n ${namespace} ${name} ${STORED_IN}-`;
-  return no('KeyspaceLost', message);
 }
 
 function describeHost({ resource, lacksHost }: KeyspaceWorld): Finding | undefined {

@@ -24,10 +24,13 @@ export interface MatrixKVKeyspace extends KubeObject {
 
 export type Named = Pick<KubeObject, 'metadata'>;
 
-/** Holds a deleted resource until its users are deleted. */
+/** Holds a deleted resource until its keyspace is released or deleted. */
 export const FINALIZER = 'matrixkv.io/revoke-access';
 
-/** Holds the uid of the cluster that stored the keyspace. Removing it allows a new, empty one. */
+/**
+ * Says that the resource has had a keyspace, and holds the uid under which it owns it. Removing it
+ * allows a new, empty one.
+ */
 export const STORED_IN = 'matrixkv.io/stored-in';
 
 /** The label selector that matches the objects of all keyspaces. */
@@ -49,6 +52,14 @@ export function settingsOf({ spec = {} }: MatrixKVKeyspace): Partial<KeyspaceSet
 
 export function hasClientAuthority({ spec = {} }: MatrixKVKeyspace): boolean {
   return spec['clientAuthority'] === true;
+}
+
+export function adoptsExisting({ spec = {} }: MatrixKVKeyspace): boolean {
+  return spec['adoptExisting'] === true;
+}
+
+export function deletesData({ spec = {} }: MatrixKVKeyspace): boolean {
+  return spec['reclaimPolicy'] === 'Delete';
 }
 
 export function labelsOf({ metadata }: Named): Readonly<Record<string, string>> {
@@ -92,17 +103,19 @@ export function isAuthorityUser(user: string): boolean {
   return user.split(':')[2]?.startsWith('authority-') === true;
 }
 
+/** The uid of the resource for which the operator has created this user, if it is such a user. */
+export function uidOfUser(user: string): string | undefined {
+  return keyspaceOfUser(user) === undefined || isAuthorityUser(user)
+    ? undefined
+    : user.split(':')[2];
+}
+
 /** The prefix of the user names of all resources that have ever had this keyspace. */
 export function userPrefixOf(keyspace: string): string {
-  return `${markerUserOf(keyspace)}:`;
+  return `matrixkvkeyspace:${keyspace}:`;
 }
 
-/** This user has no roles. It records that another namespace may know passwords of the keyspace. */
-export function markerUserOf(keyspace: string): string {
-  return `matrixkvkeyspace:${keyspace}`;
-}
-
-/** Undefined unless the user is one of the operator's. */
+/** Undefined unless the user is one of the operator's. Those of 0.2.0 may end with the keyspace. */
 export function keyspaceOfUser(user: string): string | undefined {
   return /^matrixkvkeyspace:([^:]+)/.exec(user)?.[1];
 }

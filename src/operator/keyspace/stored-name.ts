@@ -25,6 +25,11 @@ export function storedNameIn(
   return `${namespace.length}ns-${namespace}-${name}`;
 }
 
+/** The only resource that can have this keyspace, whether or not it exists. */
+export function resourceKeyOf(clusterNamespace: string | undefined, keyspace: string): ObjectKey {
+  return crossNamespaceKeyOf(keyspace) ?? { namespace: clusterNamespace, name: keyspace };
+}
+
 /** The resource in another namespace to which the keyspace belongs, whether or not it exists. */
 export function crossNamespaceKeyOf(keyspace: string): ObjectKey | undefined {
   const [, digits, rest = ''] = /^([1-9]\d?)ns-(.+)$/.exec(keyspace) ?? [];

@@ -71,11 +71,6 @@ export class WorkQueue {
     this.#later.set(key, { at, timer });
   }
 
-  /** Resolves immediately if the key has no current run. */
-  async untilRunEnds(key: string): Promise<void> {
-    await this.#running.get(key)?.run;
-  }
-
   /** Starts no more runs, and resolves when the current ones have finished. */
   async close(): Promise<void> {
     this.#isClosed = true;

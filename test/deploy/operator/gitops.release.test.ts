@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, suite, type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { KEYSPACE_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { OWNER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import { controllerOf } from '../../../src/operator/cluster/ownership.ts';
 import { KINDS, type Kind } from '../../../src/operator/kube/kube-client.ts';
@@ -30,7 +30,7 @@ let started: ControlPlane | undefined;
 let running: MkvNode | undefined;
 const node = (): MkvNode => must(running, 'The node was started');
 
-suite('GitOps tools', { skip: kube.skip || kstatus.skip, concurrency: true }, () => {
+suite('GitOps tools', { skip: kube.skip || kstatus.skip }, () => {
   before(async () => {
     const definitions = DEPENDENTS.map(async ({ plural }) =>
       parse(
@@ -126,7 +126,7 @@ async function adoptRestored(t: TestContext): Promise<void> {
 async function open(t: TestContext, name: string, spec: JsonObject = {}): Promise<Scenario> {
   const s = await Scenario.open(t, must(started, 'The control plane was started'), name);
   shrink(s);
-  s.clusterVersion = KEYSPACE_VERSION;
+  s.clusterVersion = OWNER_VERSION;
   s.keyspaceNode = node().url;
   await s.createCluster({ ...SMALL, ...spec });
   await s.create(KINDS.backup, name, { spec: BACKUP });

@@ -10,7 +10,10 @@ import { text } from 'node:stream/consumers';
 import { after, before, suite, type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { KEYSPACE_AUTH_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import {
+  KEYSPACE_AUTH_VERSION,
+  OWNER_VERSION,
+} from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import {
   issueWithRsa,
@@ -18,7 +21,11 @@ import {
   type TestCredentials,
   writeTlsDirectory,
 } from '../../../src/lib/tls/testing/test-authority.ts';
-import type { MatrixKVKeyspace } from '../../../src/operator/keyspace/resource.ts';
+import {
+  FINALIZER,
+  type MatrixKVKeyspace,
+  STORED_IN,
+} from '../../../src/operator/keyspace/resource.ts';
 import { KINDS } from '../../../src/operator/kube/kube-client.ts';
 import type { ConfigMap, Secret } from '../../../src/operator/kube/objects.ts';
 import { keyPairIn, textIn } from '../../../src/operator/observe/certificates.ts';
@@ -43,6 +50,8 @@ suite('Access to keyspaces', { skip: kube.skip }, () => {
 
   test("a keyspace's authority signs its users, until it is revoked", signLikeKamaji);
   test('other namespaces get separate keyspaces, only while they are allowed', allowNamespaces);
+  test('a reused name gives nobody the data or the logins of a former tenant', reuseNames);
+  test('a cluster without records of owners releases too, and records them later', upgrade);
 });
 
 async function signLikeKamaji(t: TestContext): Promise<void> {
@@ -50,10 +59,10 @@ async function signLikeKamaji(t: TestContext): Promise<void> {
   const { call, put, ask } = await startCluster(t, s);
   const clientAuthorities = (await TestAuthority.create()).cert;
   await ask('/v1/keyspaces', { name: 'manual' });
-  await ask('/v1/keyspaces/manual/configure', { clientAuthorities });
   await s.create(KINDS.keyspace, 'manual', { spec: { cluster: 'demo' } });
   await s.create(KINDS.keyspace, 'shared', { spec: { cluster: 'demo', clientAuthority: true } });
   for (const name of ['manual', 'shared']) await untilKeyspace(s, { name, reason: 'Available' });
+  await ask('/v1/keyspaces/manual/configure', { clientAuthorities });
 
   const kamaji = await credentialsIn(s, 'shared-etcd');
   const perm = { permType: 'READWRITE', key: btoa('/a/'), range_end: btoa('/a0') };
@@ -101,7 +110,7 @@ async function allowNamespaces(t: TestContext): Promise<void> {
   const open = (namespace: string): Promise<Scenario> => Scenario.open(t, plane(), namespace);
   const [s, a, ab] = [await open('kv'), await open('a'), await open('a-b')];
   s.otherNamespaces = ['a', 'a-b'];
-  const { call, put, ask } = await startCluster(t, s);
+  const { put, ask, addLogin } = await startCluster(t, s);
   const spec = { cluster: 'kv/demo', quota: '4Gi' };
   await a.create(KINDS.keyspace, 'b-c', { spec });
   await ab.create(KINDS.keyspace, 'c', { spec: { ...spec, clientAuthority: true } });
@@ -137,12 +146,7 @@ async function allowNamespaces(t: TestContext): Promise<void> {
   ]);
 
   // One tenant keeps a password and deletes its resource. The other keeps its certificates.
-  const root = { name: 'root', password: 'secret' };
-  await call(first, '/v3/auth/user/add', root);
-  await call(first, '/v3/auth/user/grant', { user: 'root', role: 'root' });
-  await call(first, '/v3/auth/enable', {});
-  const { token } = JSON.parse((await call(first, '/v3/auth/authenticate', root)).body);
-  const withToken = { ca: first.ca, headers: { authorization: token } };
+  const withToken = await addLogin(first);
   const signed = await signedBy(ab, 'c-etcd-ca', 'root');
   await a.delete(KINDS.keyspace, 'b-c');
   await s.untilEqual(async () => (await a.names(KINDS.keyspace)).includes('b-c'), false);
@@ -150,8 +154,6 @@ async function allowNamespaces(t: TestContext): Promise<void> {
     Promise.all(
       [first, withToken, second, signed].map(async (one) => (await put(one, 'key')) === OK),
     );
-  await s.untilEqual(reach, [false, true, true, true]);
-  await s.changeSpec({ allowedNamespaces: [{ name: 'a-b' }] });
   await s.untilEqual(reach, [false, false, true, true]);
   await s.changeSpec({ allowedNamespaces: null });
   await untilReconciled(s, () => ask('/v1/auth/users'), { users: [] });
@@ -165,10 +167,152 @@ async function allowNamespaces(t: TestContext): Promise<void> {
   assert.equal((await ask('/v1/keyspaces/3ns-a-b-c'))['keys'], 2);
 }
 
+async function reuseNames(t: TestContext): Promise<void> {
+  const [s, team] = [
+    await Scenario.open(t, plane(), 'host'),
+    await Scenario.open(t, plane(), 'team'),
+  ];
+  s.otherNamespaces = ['team'];
+  const { put, ask, call, addLogin, logIn, exists } = await startCluster(t, s);
+  await s.changeSpec({ allowedNamespaces: [{ name: 'team' }] });
+  const [name, stored] = ['shop', '4ns-team-shop'];
+  const create = async (reason: string, spec: JsonObject = {}, metadata: JsonObject = {}) => {
+    const body = { metadata, spec: { cluster: 'host/demo', ...spec } };
+    const { uid = '' } = (await team.create(KINDS.keyspace, name, body)).metadata;
+    return { uid, message: await untilKeyspace(team, { name, reason }) };
+  };
+  const decide = (decision: string, uid: string): Promise<void> =>
+    s.patch(KINDS.cluster, 'demo', {
+      metadata: { annotations: { [`${decision}.matrixkv.io/${stored}`]: uid } },
+    });
+  const decisions = async (): Promise<unknown> =>
+    Object.keys((await s.cluster()).metadata.annotations ?? {}).filter((one) =>
+      one.endsWith(stored),
+    );
+
+  // The resource is replaced by force while the operator is down, and the new one copies its mark.
+  const first = await create('Available', { clientAuthority: true });
+  assert.ok(Number((await ask(`/v1/keyspaces/${stored}`))['revision']) > 1e12);
+  const own = await credentialsIn(team, 'shop-etcd');
+  const former = [own, await addLogin(own), await signedBy(team, 'shop-etcd-ca', 'root')];
+  const reach = () => Promise.all(former.map(async (one) => (await put(one, 'key')) === OK));
+  await s.untilEqual(reach, [true, true, true]);
+  await s.stopOperator();
+  await remove(team, name, { isForced: true });
+  await s.startOperator({ withKeyspaces: true });
+  const annotations = { [STORED_IN]: first.uid };
+  const greedy = { adoptExisting: true, reclaimPolicy: 'Delete' };
+  const { message } = await create('KeyspaceRetained', greedy, {
+    annotations,
+    finalizers: [FINALIZER],
+  });
+  assert.match(
+    message,
+    new RegExp(`team/shop \\(uid ${first.uid}.*adopt.matrixkv.io.*delete.matrixkv.io`),
+  );
+  await s.untilEqual(reach, [false, false, false]);
+  assert.equal(await logIn(stored), undefined);
+  assert.deepEqual(await team.names(KINDS.secret), []);
+  await remove(team, name);
+  await untilReconciled(s, () => retainedIn(s), { [stored]: first.uid });
+
+  // An administrator's consent counts for one resource, and the old password stays dead.
+  const second = await create('KeyspaceRetained');
+  await decide('adopt', second.uid);
+  await untilKeyspace(team, { name, reason: 'Available' });
+  const adopter = await credentialsIn(team, 'shop-etcd');
+  await s.untilEqual(async () => (await call(adopter, '/v3/auth/enable', {})).status, OK);
+  assert.deepEqual([await reach(), await logIn(stored)], [[false, false, false], undefined]);
+  assert.deepEqual([(await ask(`/v1/keyspaces/${stored}`))['keys'], await decisions()], [1, []]);
+  await untilReconciled(s, () => retainedIn(s), {});
+
+  // Velero restores the resource with its annotations and its Secret.
+  const secret: Secret = await team.get(KINDS.secret, 'shop-etcd');
+  await s.stopOperator();
+  await remove(team, name, { isForced: true });
+  await team.create(KINDS.secret, 'shop-etcd', {
+    data: secret.data,
+    metadata: { labels: secret.metadata.labels },
+  });
+  const metadata = { annotations: { [STORED_IN]: second.uid } };
+  const third = await team.create(KINDS.keyspace, name, {
+    metadata,
+    spec: { cluster: 'host/demo' },
+  });
+  await s.startOperator({ withKeyspaces: true });
+  await untilKeyspace(team, { name, reason: 'Available' });
+  assert.equal(await put(adopter, 'key'), OK);
+
+  // No resource is left to finalize, and only a decision that names the owner deletes.
+  await s.stopOperator();
+  await remove(team, name, { isForced: true });
+  await s.startOperator({ withKeyspaces: true });
+  await untilReconciled(s, () => retainedIn(s), { [stored]: third.metadata.uid });
+  assert.notEqual(await put(adopter, 'key'), OK);
+  for (const uid of [first.uid, third.metadata.uid ?? '']) {
+    assert.ok(await exists(stored));
+    await decide('delete', uid);
+    await untilReconciled(s, decisions, []);
+  }
+  await untilReconciled(s, () => retainedIn(s), {});
+  assert.ok(!(await exists(stored)));
+
+  await create('Available', { reclaimPolicy: 'Delete' });
+  await remove(team, name);
+  assert.deepEqual([await exists(stored), await ask('/v1/auth/users')], [false, { users: [] }]);
+}
+
+async function upgrade(t: TestContext): Promise<void> {
+  const s = await Scenario.open(t, plane(), 'upgrade');
+  const { put, ask, addLogin, logIn } = await startCluster(t, s, KEYSPACE_AUTH_VERSION);
+  const ownerOf = async (name: string): Promise<unknown> =>
+    (await ask(`/v1/keyspaces/${name}`))['owner'];
+  const create = async (name: string, reason: string): Promise<string | undefined> => {
+    const { metadata } = await s.create(KINDS.keyspace, name, { spec: { cluster: 'demo' } });
+    await untilKeyspace(s, { name, reason });
+    return metadata.uid;
+  };
+  const [kept, left] = [await create('kept', 'Available'), await create('left', 'Available')];
+  const withToken = await addLogin(await credentialsIn(s, 'left-etcd'));
+  await addLogin(await credentialsIn(s, 'kept-etcd'));
+  await remove(s, 'left');
+  await s.untilEqual(async () => (await put(withToken, 'key')) === OK, false);
+  await create('left', 'KeyspaceRetained');
+  await untilReconciled(s, () => retainedIn(s), { left });
+  assert.equal(await ownerOf('kept'), undefined);
+
+  s.clusterVersion = OWNER_VERSION;
+  await untilReconciled(s, () => Promise.all(['kept', 'left'].map(ownerOf)), [
+    { uid: kept, firstUid: kept, released: false },
+    { uid: left, firstUid: left, released: true },
+  ]);
+  assert.notEqual(await logIn('kept'), undefined);
+  await s.patch(KINDS.keyspace, 'left', { spec: { adoptExisting: true } });
+  await untilKeyspace(s, { name: 'left', reason: 'Available' });
+  await ask('/v1/keyspaces/left/configure', { authEnabled: true });
+  assert.equal(await logIn('left'), undefined);
+}
+
+/** Waits until the resource and its Secrets are gone. */
+async function remove(s: Scenario, name: string, { isForced = false } = {}): Promise<void> {
+  if (isForced) await s.patch(KINDS.keyspace, name, { metadata: { finalizers: null } });
+  await s.delete(KINDS.keyspace, name);
+  const left = async () => [...(await s.names(KINDS.keyspace)), ...(await s.names(KINDS.secret))];
+  await s.untilEqual(async () => (await left()).filter((one) => one.startsWith(name)), []);
+}
+
+/** The uid of the last owner of each keyspace that the cluster lists as retained. */
+async function retainedIn(s: Scenario): Promise<unknown> {
+  const key = { namespace: s.namespace, name: 'demo-retained-keyspaces' };
+  const list: ConfigMap | undefined = await s.admin.get(KINDS.configMap, key);
+  const entries = Object.entries(list?.data ?? {});
+  return Object.fromEntries(entries.map(([name, entry]) => [name, entry.split(' ')[1]]));
+}
+
 /** Starts the operator, its cluster, and a real node with that cluster's certificates. */
-async function startCluster(t: TestContext, s: Scenario) {
+async function startCluster(t: TestContext, s: Scenario, clusterVersion = OWNER_VERSION) {
   shrink(s);
-  s.clusterVersion = KEYSPACE_AUTH_VERSION;
+  s.clusterVersion = clusterVersion;
   await s.createCluster({ ...SMALL, tls: {} });
   await s.startOperator({ withKeyspaces: true });
   await untilReconciled(s, async () => (await s.uids(KINDS.pod)).length, 2);
@@ -198,10 +342,28 @@ async function startCluster(t: TestContext, s: Scenario) {
   const put = async (files: RequestOptions, key: string): Promise<number> =>
     (await call(files, '/v3/kv/put', { key: btoa(key) })).status;
   const version = async (): Promise<boolean> =>
-    Number((await ask('/v1/cluster'))['clusterVersion']) >= KEYSPACE_AUTH_VERSION;
+    Number((await ask('/v1/cluster'))['clusterVersion']) >= OWNER_VERSION;
   await s.untilEqual(version, true);
   s.keyspaceNode = url;
-  return { call, ask, put };
+  const root = { name: 'root', password: 'secret' };
+  const logIn = async (keyspace: string): Promise<string | undefined> => {
+    const headers = { 'matrixkv-keyspace': keyspace };
+    return JSON.parse((await call({ ca, headers }, '/v3/auth/authenticate', root)).body).token;
+  };
+  /** Gives `root` a password, and returns the credentials of its login. */
+  const addLogin = async (files: RequestOptions): Promise<RequestOptions> => {
+    await s.untilEqual(() => put(files, 'key'), OK);
+    for (const path of ['add', 'changepw']) await call(files, `/v3/auth/user/${path}`, root);
+    await call(files, '/v3/auth/user/grant', { user: 'root', role: 'root' });
+    await call(files, '/v3/auth/enable', {});
+    const { token } = JSON.parse((await call(files, '/v3/auth/authenticate', root)).body);
+    const withToken = { ca, headers: { authorization: token } };
+    assert.equal(await put(withToken, 'key'), OK);
+    return withToken;
+  };
+  const exists = async (keyspace: string): Promise<boolean> =>
+    (await call(admin, `/v1/keyspaces/${keyspace}`)).status === OK;
+  return { call, ask, put, logIn, addLogin, exists };
 }
 
 async function credentialsIn(s: Scenario, name: string): Promise<TestCredentials> {

@@ -9,8 +9,8 @@ import { after, before, suite, type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import {
-  KEYSPACE_AUTH_VERSION,
   KEYSPACE_VERSION,
+  OWNER_VERSION,
 } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import { checkClientIdentity } from '../../../src/lib/tls/identity.ts';
@@ -49,7 +49,8 @@ suite('Keyspaces on a control plane', { skip: kube.skip }, () => {
   });
   after(() => Promise.all([started?.server.close(), running?.close()]));
 
-  suite('each in its own namespace', { concurrency: true }, () => {
+  // The tests share the node, so each operator would release the keyspaces of the others.
+  suite('one at a time', () => {
     test('the CRD accepts valid specs and explains invalid ones', validate);
     test('a keyspace waits for its cluster, follows its spec and outlives it', followSpec);
     test('a lost keyspace is created again only on request', waitForRestore);
@@ -132,8 +133,13 @@ async function waitForRestore(t: TestContext): Promise<void> {
   assert.equal((await fetch(`${node().url}/v1/keyspaces/lost`)).status, 404);
   await s.patch(KINDS.keyspace, 'lost', { metadata: { annotations: { [STORED_IN]: null } } });
   await untilKeyspace(s, 'Available');
-  const events = async () => s.events.filter((reason) => /^Keyspace(Lost|Recreated)/.test(reason));
-  await s.untilEqual(events, ['KeyspaceLost', 'KeyspaceRecreated']);
+
+  // The cluster is recreated without its volumes.
+  await s.deleteCluster();
+  await untilKeyspace(s, 'ClusterNotFound');
+  await node().ok(['keyspace', 'delete', 'lost', '--yes']);
+  await s.createCluster(SMALL);
+  assert.match(await untilKeyspace(s, 'KeyspaceLost'), /MatrixKVRestore.*stored-in-/);
 }
 
 async function reportFullness(t: TestContext): Promise<void> {
@@ -210,7 +216,6 @@ async function grantAndRevoke(t: TestContext): Promise<void> {
 async function copyIssued(t: TestContext): Promise<void> {
   const team = await Scenario.open(t, plane(), 'team');
   const s = await open(t, 'issued', ['team']);
-  s.clusterVersion = KEYSPACE_AUTH_VERSION;
   const allowedNamespaces = [{ name: 'team' }];
   await s.createCluster({ ...SMALL, allowedNamespaces, tls: { issuerRef: { name: 'company' } } });
   await s.create(KINDS.keyspace, 'issued', { spec: SPEC });
@@ -238,7 +243,8 @@ async function copyIssued(t: TestContext): Promise<void> {
     );
   const deletion = (): Promise<void> => team.delete(KINDS.keyspace, 'team');
   for (const end of [deletion, () => s.changeSpec({ allowedNamespaces: null })]) {
-    await team.create(KINDS.keyspace, 'team', { spec: { cluster: 'issued/demo' } });
+    const spec = { cluster: 'issued/demo', reclaimPolicy: 'Delete' };
+    await team.create(KINDS.keyspace, 'team', { spec });
     await s.untilEqual(leftovers, [name]);
     await issue(name);
     await untilKeyspace(team, 'Available');
@@ -262,7 +268,7 @@ async function open(
 ): Promise<Scenario> {
   const s = await Scenario.open(t, plane(), namespace);
   shrink(s);
-  s.clusterVersion = KEYSPACE_VERSION;
+  s.clusterVersion = OWNER_VERSION;
   s.keyspaceNode = node().url;
   s.otherNamespaces = others;
   await s.startOperator({ withKeyspaces: true });

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
-import { KEYSPACE_AUTH_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { OWNER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import type { MatrixKVCluster } from '../../../src/operator/cluster/custom-resource.ts';
 import { DatabaseClient } from '../../../src/operator/database/database-client.ts';
@@ -17,11 +17,14 @@ import {
   readStored,
   revokeUsers,
 } from '../../../src/operator/keyspace/keyspace-client.ts';
-import { NamespaceRevoker } from '../../../src/operator/keyspace/namespace-revoker.ts';
+import { KeyspaceSweeper } from '../../../src/operator/keyspace/keyspace-sweeper.ts';
 import { userPrefixOf } from '../../../src/operator/keyspace/resource.ts';
+import { ResourceLocks } from '../../../src/operator/keyspace/resource-locks.ts';
+import { connectApiServer } from '../../../src/operator/kube/api-server.ts';
 import { clusterOf } from '../../../src/operator/testing/test-world.ts';
 import { MkvNode } from '../../harness/mkv-node.ts';
 import { until } from '../../harness/until.ts';
+import { FakeApiServer } from './fake-api-server.ts';
 
 const MIB = 2 ** 20;
 const clock = new SystemClock();
@@ -34,26 +37,36 @@ const database = new DatabaseClient((url, request) => {
   return httpFetch(clock)(`${running.url}${pathname}`, { ...request, timeoutMs: 60_000 });
 });
 const node = { host: '127.0.0.1' };
-await until({ what: 'keyspaces can have users', withinMs: 60_000 }, async () => {
+await until({ what: 'keyspaces can have owners', withinMs: 60_000 }, async () => {
   const { clusterVersion } = await database.request(node, { method: 'GET', path: '/v1/cluster' });
-  return Number(clusterVersion) >= KEYSPACE_AUTH_VERSION ? '' : `version ${clusterVersion}`;
+  return Number(clusterVersion) >= OWNER_VERSION ? '' : `version ${clusterVersion}`;
 });
 
+const fake = await FakeApiServer.start();
+const kube = connectApiServer({ clock, timeoutMs: 60_000, credentials: fake.credentials });
+after(() => {
+  kube.close();
+  return fake.close();
+});
 let cluster: MatrixKVCluster;
-const revoker = new NamespaceRevoker({
-  clock,
+const sweeper = new KeyspaceSweeper({
   database,
-  // Only a cluster with cert-manager needs it.
-  kube: undefined as never,
+  kube,
   observer: NOOP_OBSERVER,
+  events: { record: () => {} },
+  locks: new ResourceLocks(),
   readCluster: async () => cluster,
-  untilReconciled: async () => {},
+  resourcesOf: () => [],
 });
 
-function check(allowedNamespaces: readonly object[]): Promise<void> {
-  const status = { tls: { mode: 'Require' }, clusterVersion: KEYSPACE_AUTH_VERSION };
+async function check(allowedNamespaces: readonly object[]): Promise<void> {
+  const status = { tls: { mode: 'Require' }, clusterVersion: OWNER_VERSION };
   cluster = clusterOf({ allowedNamespaces }, status as never);
-  return revoker.check({ namespace: 'kv', name: 'demo' }, node);
+  const listed: readonly { name: string }[] = JSON.parse(
+    await running.ok(['keyspace', 'list', '--output=json']),
+  );
+  const keyspaces = listed.map(({ name }) => name);
+  await sweeper.sweep({ key: { namespace: 'kv', name: 'demo' }, node, keyspaces });
 }
 
 function tenantOf(keyspace: string) {

@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import type { KeyspaceStatus } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { useLibrary } from '../../harness/outside-clients.ts';
 import { until } from '../../harness/until.ts';
@@ -95,9 +96,10 @@ async function deleteKeyspace(): Promise<void> {
   assert.equal((await get('/v1/keyspaces')).status, 403);
   await kubectl('delete', '-n', NAMESPACE, '-f', EXAMPLE, '--timeout=60s');
   assert.deepEqual(await permissions(), []);
-  assert.ok((await readKeyspace()).keys > 0);
+  const { keys, owner } = await readKeyspace();
+  assert.deepEqual([keys > 0, owner?.released], [true, true]);
 }
 
-async function readKeyspace(): Promise<{ readonly shardId: number; readonly keys: number }> {
+async function readKeyspace(): Promise<KeyspaceStatus> {
   return JSON.parse(await mkv('keyspace', 'list', '--output=json'))[0];
 }

@@ -37,7 +37,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: A keyspace, with an address and a Secret for etcd clients. Deleting it deletes no data.
+          description: A keyspace, with an address and a Secret for etcd clients. By default, deleting it deletes no data.
           required: [spec]
           x-kubernetes-validations:
             # The Service is NAME-etcd, and its name may have 63 characters.
@@ -101,6 +101,16 @@ spec:
                   description: >-
                     Publishes a certificate authority of this keyspace only, with its key, in the Secret NAME-etcd-ca, and enables
                     etcd's authentication. Kamaji needs it. Turning it off revokes the authority. The cluster must require TLS.
+                reclaimPolicy:
+                  type: string
+                  enum: [Retain, Delete]
+                  default: Retain
+                  description: What deleting this resource does to its keyspace. Retain keeps the data and ends all logins. Delete deletes the keyspace.
+                adoptExisting:
+                  type: boolean
+                  description: >-
+                    Adopts a keyspace that has the data of an earlier resource, and erases its etcd passwords and client authorities.
+                    It has no effect in a cluster of another namespace, whose administrator decides.
             status:
               type: object
               # Without it, kstatus takes a resource that the operator has not seen for ready.

@@ -21,7 +21,11 @@ import type { Report } from './read-report.ts';
 import { isBehind } from './saved-state.ts';
 
 /** The reasons of Ready with which a backup leaves the keyspace out, and is still complete. */
-const ABSENT: ReadonlySet<unknown> = new Set(['KeyspaceLost', 'KeyspaceNotOpen']);
+const ABSENT: ReadonlySet<unknown> = new Set([
+  'KeyspaceLost',
+  'KeyspaceNotOpen',
+  'KeyspaceRetained',
+]);
 
 const CONTINUOUS = yes('ContinuousBackup', 'a continuous backup saves every change');
 const SCHEDULED = yes('ScheduledBackup', 'a schedule saves the keyspace at certain moments');
