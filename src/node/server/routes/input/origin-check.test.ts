@@ -110,7 +110,8 @@ test('a node on loopback accepts its own names, IP addresses, and names that can
 /** What a same-origin GET over plain HTTP carries. Some browsers let a page choose the values. */
 const BROWSERS: readonly Headers[] = [
   { 'user-agent': 'Mozilla/5.0 (X11; Linux x86_64)' },
-  { 'user-agent': 'node', 'accept-language': '*' },
+  { 'user-agent': 'node', 'accept-language': '*', priority: 'u=4' },
+  { 'user-agent': 'node', 'accept-language': 'en' },
   { 'accept-language': '' },
   { 'sec-fetch-site': 'same-origin', 'sec-fetch-mode': 'cors' },
 ];
@@ -148,6 +149,8 @@ test('a node that listens beyond loopback serves programs under any host name', 
   const server = await startTestServer({ host: '0.0.0.0' });
   const programs: Headers[] = [
     { 'user-agent': 'curl/8.5.0' },
+    // Node's `fetch`, and so `mkv`, over plain HTTP to another machine.
+    { 'user-agent': 'node', 'accept-language': '*' },
     { 'user-agent': 'node', 'accept-language': '*', 'sec-fetch-mode': 'cors' },
     { 'user-agent': 'Mozilla/5.0 (Windows NT 10.0; en-US) PowerShell/7.4.0' },
   ];

@@ -59,13 +59,14 @@ function foreignHost(host: string): string {
 
 /**
  * A same-origin GET over plain HTTP has neither Origin nor Sec-Fetch-Site, and a page can replace
- * User-Agent. It can change Accept-Language too, but not remove it. Node's `fetch` also sends that,
- * together with a lone Sec-Fetch-Mode, which a page cannot.
+ * User-Agent. It can change Accept-Language and Priority too, but not remove them. Node's `fetch`,
+ * which `mkv` uses, sends no Priority, and `*` as its language.
  */
 function isBrowser(headers: Headers): boolean {
   if (headers['origin'] !== undefined || headers['sec-fetch-site'] !== undefined) return true;
-  if (headers['accept-language'] !== undefined && headers['sec-fetch-mode'] === undefined)
-    return true;
+  if (headers['priority'] !== undefined) return true;
+  const isLocalized = (headers['accept-language'] ?? '*') !== '*';
+  if (isLocalized && headers['sec-fetch-mode'] === undefined) return true;
   return BROWSER_AGENT.test(headerOf(headers, 'user-agent') ?? '');
 }
 
