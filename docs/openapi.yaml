@@ -2004,6 +2004,35 @@ paths:
         '401': { $ref: '#/components/responses/Unauthenticated' }
         '403': { $ref: '#/components/responses/Forbidden' }
         default: { $ref: '#/components/responses/Error' }
+  /v1/auth/protection:
+    parameters:
+      - $ref: '#/components/parameters/timeout'
+      - $ref: '#/components/parameters/timeoutHeader'
+    delete:
+      tags: [auth]
+      operationId: unprotect
+      x-permission: admin
+      summary: Lets nodes without --auth serve clients again
+      description: |
+        Clears the record that all nodes have run with `--auth`. It returns when all nodes run with `--auth`, and
+        each has restarted or a day has passed. The request works without a Prophet leader.
+      responses:
+        '200':
+          description: The record is cleared.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [pendingNodes]
+                unevaluatedProperties: false
+                properties:
+                  pendingNodes:
+                    type: array
+                    items: { type: string }
+                    description: The nodes that have not confirmed the change. They learn of it when they connect.
+        '401': { $ref: '#/components/responses/Unauthenticated' }
+        '403': { $ref: '#/components/responses/Forbidden' }
+        default: { $ref: '#/components/responses/Error' }
   /v1/auth/roles:
     parameters:
       - $ref: '#/components/parameters/timeout'
@@ -3037,6 +3066,7 @@ components:
       unevaluatedProperties: false
       properties:
         revision: { type: integer, description: Prophet's revision of the policy. Absent if no leader responded. }
+        protected: { const: true, description: Present if nodes without `--auth` reject all clients. }
         nodes:
           type: array
           items:
@@ -3406,6 +3436,7 @@ components:
           unevaluatedProperties: false
           properties:
             enabled: { type: boolean, description: Whether the node runs with `--auth`. }
+            protected: { const: true, description: Present if nodes without `--auth` reject all clients. }
         checks:
           type: array
           items:

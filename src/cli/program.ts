@@ -4,6 +4,7 @@
 import { Command } from 'commander';
 import { addRoleCommands } from './auth/role-commands.ts';
 import { addTokenCommands } from './auth/token-commands.ts';
+import { addUnprotectCommand } from './auth/unprotect-command.ts';
 import { addUserCommands } from './auth/user-commands.ts';
 import { addWhoamiCommand } from './auth/whoami-command.ts';
 import { addBackupCommands } from './backup/backup-commands.ts';
@@ -117,6 +118,7 @@ function createProgram(argv: readonly string[], { version, ...context }: Program
   addRoleCommands(program, context);
   addTokenCommands(program, context);
   addWhoamiCommand(program, context);
+  addUnprotectCommand(program, context);
   addBackupCommands(program, context);
   addRestoreCommand(program, context);
   addVerifyCommand(program, context);

@@ -10,6 +10,8 @@ import {
   type NewToken,
   ROLE,
   TOKEN,
+  UNPROTECTED,
+  type Unprotected,
   USER,
 } from '../../lib/api/admin/auth.ts';
 import type { Policy, Role, User } from '../../lib/auth/policy.ts';
@@ -118,6 +120,11 @@ export class AuthApi {
 
   delete(collection: Collection, name: string): Promise<ChangeResult> {
     return this.#change(`${collection}/${encodeURIComponent(name)}`);
+  }
+
+  unprotect(): Promise<Unprotected> {
+    const request = { path: `${PATH}/protection`, isIdempotent: true, shape: UNPROTECTED };
+    return callJson(this.#caller, { ...request, method: 'DELETE' });
   }
 
   #get<S extends Shape>(path: string, shape: S): Promise<JsonOf<S>> {

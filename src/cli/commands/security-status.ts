@@ -6,6 +6,8 @@ export interface SecurityStatus {
   /** The setting of all nodes that responded, or `mixed`. */
   readonly tls: string;
   readonly authentication: string;
+  /** Present if nodes without `--auth` reject all clients. */
+  readonly protected?: true;
   /** Warnings do not make the cluster unhealthy. */
   readonly warnings: readonly string[];
   /** Each starts with the names of the nodes that report it. */
@@ -25,8 +27,11 @@ export function summarizeSecurity(status: AuthStatus): SecurityStatus {
   if (tls.size > 1) warnings.push(`--tls differs: ${describeGroups(tls)}`);
   if (auth.size > 1) {
     const open = listNames(auth.get('off') ?? []);
+    const effect = status.protected
+      ? 'No client is served by'
+      : 'Anyone can read and write all keys through';
     warnings.push(
-      `--auth differs: ${describeGroups(auth)}. Anyone can read and write all keys through ${open}: start every node with --tls require and --auth`,
+      `--auth differs: ${describeGroups(auth)}. ${effect} ${open}: start every node with --tls require and --auth`,
     );
   }
   if (outdated.length > 0) {
@@ -37,7 +42,13 @@ export function summarizeSecurity(status: AuthStatus): SecurityStatus {
     warnings.push(`the settings of ${listNames(unreachable)} are unknown`);
   }
   const tlsWarnings = describeTlsWarnings(nodes);
-  return { tls: commonValue(tls), authentication: commonValue(auth), warnings, tlsWarnings };
+  return {
+    tls: commonValue(tls),
+    authentication: commonValue(auth),
+    ...(status.protected && { protected: true }),
+    warnings,
+    tlsWarnings,
+  };
 }
 
 /** Nodes that share a certificate report the same text, which is shown once. */

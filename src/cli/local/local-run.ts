@@ -35,6 +35,7 @@ import { checkProphetMembers } from './prophet-members.ts';
 import { waitUntilReady } from './readiness.ts';
 import { waitForLeftovers } from './run-file.ts';
 import { STOP_GRACE_MS, Supervisor } from './supervisor.ts';
+import { unprotect } from './unprotect.ts';
 
 /** If the start takes longer than this, report what it is waiting for. */
 const PROGRESS_DELAY_MS = 10_000;
@@ -72,7 +73,7 @@ export async function runLocal(request: LocalRequest, ports: LocalPorts): Promis
 }
 
 async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void> {
-  const run = await prepare(request, ports.terminal);
+  const run = await prepare(request, ports);
   const { cluster, directory } = run;
   const note = (line: string): void => ports.terminal.note(line);
   const tls = cluster.isTls ? await provideCertificates(directory, { cluster, note }) : undefined;
@@ -130,7 +131,8 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
 }
 
 /** Runs every check that is possible before a node starts. Rejected settings are not stored. */
-async function prepare(request: LocalRequest, terminal: Terminal): Promise<LocalRun> {
+async function prepare(request: LocalRequest, ports: LocalPorts): Promise<LocalRun> {
+  const { terminal, program, interrupts } = ports;
   const { directory } = request;
   if (await isRunning(directory)) throw alreadyRunning(directory);
   const left = await waitForLeftovers(directory, (names) => {
@@ -152,6 +154,12 @@ async function prepare(request: LocalRequest, terminal: Terminal): Promise<Local
   for (const edit of edits) terminal.note(`${clusterFileOf(directory)}: ${edit}`);
   await checkPorts(cluster);
   if (request.isReset) await resetDirectory(directory);
+  else if (existing?.isAuth === true && cluster.isAuth !== true) {
+    const note = (line: string): void => terminal.note(line);
+    await unprotect(cluster, { directory, program, note, stop: interrupts.stop });
+    if (interrupts.stop.aborted)
+      throw new CliError('failed', 'Interrupted: authentication stays on');
+  }
   try {
     await writeCluster(directory, cluster);
   } catch (error) {

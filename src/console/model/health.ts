@@ -89,7 +89,7 @@ export function securityWarnings(
   const remedy = 'Set --tls-dir and --auth, or on Kubernetes spec.tls.mode: Require';
   const cluster = nodes.some(({ authEnabled }) => authEnabled)
     ? subjects(nodes, 'running without authentication', ({ authEnabled }) => !authEnabled).map(
-        (fact) => `${fact}, so clients can bypass the permissions of the other nodes. ${remedy}.`,
+        (fact) => `${fact}, so clients there are either rejected or not checked at all. ${remedy}.`,
       )
     : [];
   const own = health.checks.flatMap(({ name, warning }) =>

@@ -19,6 +19,8 @@ export interface AccessControlOptions {
   readonly auditLog?: Logger | undefined;
   /** Absent without `--auth`, in which case everything is allowed. */
   readonly policy?: PolicySource | undefined;
+  /** Called for every request of a node without `--auth`. */
+  readonly lockout?: CredentialHost['lockout'] | undefined;
   readonly verifiers?: Verifiers | undefined;
 }
 
@@ -104,6 +106,7 @@ export class AccessControl {
       audit: this.#audit,
       address: socket.remoteAddress,
       policy: () => this.#currentPolicy(),
+      lockout: () => this.#options.lockout?.(),
     };
     const ownClaim = this.isEnabled ? (verifiers?.certificate?.(socket) ?? MISSING) : UNCHECKED;
     const withoutToken = new Credential(ownClaim, host);

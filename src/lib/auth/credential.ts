@@ -4,6 +4,7 @@
 
 import { EMPTY } from '../kernel/bytes.ts';
 import { type Clock, formatTime } from '../kernel/clock.ts';
+import { LockedOutError } from '../kernel/cluster/protection.ts';
 import { type ErrorCode, MatrixError } from '../kernel/errors.ts';
 import type { Fields } from '../kernel/observer.ts';
 import type { AuditLog } from './audit-log.ts';
@@ -26,6 +27,14 @@ export interface CredentialHost {
   readonly address: string | undefined;
   /** The current policy, or why it must not be used. */
   policy(): PolicyIndex | string;
+  lockout(): Lockout | undefined;
+}
+
+/** Why a node without `--auth` must not serve clients now. */
+export interface Lockout {
+  readonly text: string;
+  /** What a route or an RPC may require and still be served. It reaches no key. */
+  readonly spares: readonly Requirement[];
 }
 
 const EVERYTHING = new Grants([
@@ -105,7 +114,7 @@ export class Credential {
 
   /** Whether the caller has any permission, and so may use shared memory. No side effects. */
   get hasPermissions(): boolean {
-    if (this.#claim.type === 'unchecked') return true;
+    if (this.#claim.type === 'unchecked') return this.#isOpen;
     const caller = this.#current(this.#claim);
     return caller.type === 'caller' && caller.grants.permissions.length > 0;
   }
@@ -123,7 +132,8 @@ export class Credential {
 
   /** Whether `authorize` would succeed now. It has no side effects. */
   allows(requirement: Requirement): boolean {
-    if (this.#claim.type === 'unchecked') return true;
+    if (this.#claim.type === 'unchecked')
+      return this.#host.lockout()?.spares.includes(requirement) ?? true;
     if (requirement === 'none') return !this.#isExposed;
     const caller = this.#current(this.#claim);
     return caller.type === 'caller' && caller.grants.satisfies(requirement);
@@ -131,14 +141,14 @@ export class Credential {
 
   /** Whether the caller may read the key. Unlike `authorize`, it has no side effects. */
   mayRead(key: Uint8Array): boolean {
-    if (this.#claim.type === 'unchecked') return true;
+    if (this.#claim.type === 'unchecked') return this.#isOpen;
     const caller = this.#current(this.#claim);
     return caller.type === 'caller' && caller.grants.coversKey('read', key);
   }
 
   /** Whether the caller may use the keyspace. Unlike `authorize`, it has no side effects. */
   mayUseKeyspace(name: string): boolean {
-    if (this.#claim.type === 'unchecked') return true;
+    if (this.#claim.type === 'unchecked') return this.#isOpen;
     const caller = this.#current(this.#claim);
     return caller.type === 'caller' && (caller.isSuperuser || caller.grants.coversKeyspace(name));
   }
@@ -149,6 +159,7 @@ export class Credential {
    */
   authorize(requirement: Requirement, action: string): void {
     if (requirement === 'none' && !this.#isExposed) return;
+    if (this.#claim.type === 'unchecked' && this.allows(requirement)) return;
     const caller = this.authenticate(action);
     if (caller === undefined || caller.grants.satisfies(requirement)) return;
     const types = requirement.split('-or-');
@@ -161,11 +172,21 @@ export class Credential {
 
   /** Like `authorize`, for code that checks the grants itself. Undefined without `--auth`. */
   authenticate(action: string): Caller | undefined {
-    if (this.#claim.type === 'unchecked') return undefined;
+    if (this.#claim.type === 'unchecked') {
+      this.rejectIfLockedOut(action);
+      return undefined;
+    }
     const caller = this.#current(this.#claim);
     if (caller.type === 'denial') throw this.#deny(action, caller);
     if (caller.isSuperuser) this.#auditSuperuser(action);
     return caller;
+  }
+
+  /** Throws UNAVAILABLE, so that the client tries another node. */
+  rejectIfLockedOut(action: string): void {
+    const lockout = this.#host.lockout();
+    if (lockout === undefined) return;
+    throw new LockedOutError(this.#deny(action, denial('unavailable', lockout.text)).text);
   }
 
   /** Logs and returns PERMISSION_DENIED. `flags` are for the `mkv` command that would grant it. */
@@ -184,6 +205,10 @@ export class Credential {
   /** Writes the audit record of an administrative change, whether it has succeeded or not. */
   auditChange(fields: Fields): void {
     this.#host.audit.record({ ...this.#identity(), ...fields }, 'Administrative request');
+  }
+
+  get #isOpen(): boolean {
+    return this.#host.lockout() === undefined;
   }
 
   get #isExposed(): boolean {

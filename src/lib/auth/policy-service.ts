@@ -1,6 +1,6 @@
 // The interface through which administrators read and change the policy. Any node serves it.
 
-import type { AuthStatus, ChangeResult } from '../api/admin/auth.ts';
+import type { AuthStatus, ChangeResult, Unprotected } from '../api/admin/auth.ts';
 import type { Policy, Role, TokenRecord, User } from './policy.ts';
 
 export interface PolicyService {
@@ -12,6 +12,8 @@ export interface PolicyService {
   createToken(request: TokenRequest, context: PolicyContext): Promise<CreatedToken>;
   /** Asks every node directly, so it works without a Prophet leader. */
   status(context: PolicyContext): Promise<AuthStatus>;
+  /** Lets nodes without `--auth` serve clients again. It works without a Prophet leader too. */
+  unprotect(context: PolicyContext): Promise<Unprotected>;
 }
 
 export interface PolicyContext {

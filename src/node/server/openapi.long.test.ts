@@ -269,6 +269,7 @@ const CALLS: readonly Call[] = [
   { method: 'POST', path: TOKENS, init: { body: '{"user":"a"}' }, status: 201 },
   { method: 'GET', path: '/v1/auth/whoami', status: 200 },
   { method: 'GET', path: '/v1/auth/status', status: 200 },
+  { method: 'DELETE', path: '/v1/auth/protection', status: 200 },
   { method: 'GET', path: '/v1/auth/roles', status: 200 },
   { method: 'GET', path: '/v1/auth/users', status: 200 },
   { method: 'GET', path: TOKENS, status: 200 },

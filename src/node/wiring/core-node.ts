@@ -3,7 +3,10 @@
 // The constructor lists the components in dependency order, and the methods start and stop them.
 
 import { AccessControl } from '../../lib/auth/access-control.ts';
-import { SUPPORTED_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import {
+  FIRST_CLUSTER_VERSION,
+  SUPPORTED_CLUSTER_VERSION,
+} from '../../lib/kernel/cluster/cluster-version.ts';
 import type { ClusterFacts } from '../../lib/kernel/cluster/membership.ts';
 import { hasCode } from '../../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../lib/kernel/ids.ts';
@@ -27,6 +30,7 @@ import { ReplicationWatch } from '../prophet/client/replication-watch.ts';
 import type { VersionReport } from '../prophet/members/local-member.ts';
 import { ProphetMachine } from '../prophet/state/prophet-machine.ts';
 import { PolicyCache } from '../server/auth/policy-cache.ts';
+import { Protection } from '../server/auth/protection.ts';
 import { DataRole, type DataRoleOptions, type Job } from './data-role.ts';
 import type { NodeConfig } from './node-config.ts';
 import { NodeHealth } from './node-health.ts';
@@ -75,6 +79,7 @@ export class CoreNode {
   readonly storage: NodeStore;
   /** This node's copy of the access policy. Undefined without `--auth`. */
   readonly policyCache: PolicyCache | undefined;
+  readonly protection: Protection;
   /** Authenticates clients. The servers check permissions, and the services do not. */
   readonly access: AccessControl;
   readonly router: Router;
@@ -153,7 +158,7 @@ export class CoreNode {
         addressBook,
         identity,
         versions: () => this.#versions(),
-        learn: (facts) => this.#learn(facts),
+        learn: (facts) => this.learn(facts),
       });
     const local = this.prophetRole && { name: nodeName, prophet: this.prophetRole.service };
     const prophet = createProphetClient({
@@ -182,7 +187,20 @@ export class CoreNode {
     });
 
     this.policyCache = config.auth && new PolicyCache({ ...cluster, ...config.auth });
-    this.access = new AccessControl({ ...ports, policy: this.policyCache });
+    // Without TLS, a node cannot reach a protected cluster.
+    const isPlain = (config.tlsMode ?? 'off') === 'off';
+    this.protection = new Protection({
+      ...ports,
+      hasAuth: config.auth !== undefined,
+      record: () => identity.reportedProtection,
+      knowsCluster: () =>
+        isPlain ||
+        identity.reportedVersion > FIRST_CLUSTER_VERSION ||
+        identity.storeId !== NO_ID ||
+        store.replica(PROPHET_SHARD) !== undefined,
+    });
+    const { lockout } = this.protection;
+    this.access = new AccessControl({ ...ports, policy: this.policyCache, lockout });
     this.router = new Router({ ...cluster, limits: routingLimits });
 
     const replication = config.isReadyWhenReplicated
@@ -197,7 +215,7 @@ export class CoreNode {
       roles: config.roles,
       disk: () => storage.disk,
       tls: ports.tlsHealth,
-      auth: { policy: this.policyCache, ...ports.verifiers },
+      auth: { policy: this.policyCache, protection: this.protection, ...ports.verifiers },
       corrupt: () => store.quarantined(),
       hasProphetLeader: () => (store.replica(PROPHET_SHARD)?.leader ?? NO_ID) !== NO_ID,
     });
@@ -211,6 +229,7 @@ export class CoreNode {
     const { transport } = this.#ports;
     const { storeId } = this.identity;
     if (storeId !== NO_ID) this.storage.store.identify(storeId);
+    this.protection.update({ isStart: true });
     this.identity.announce();
     await this.storage.disk.start();
     await this.#introductions.begin();
@@ -275,10 +294,17 @@ export class CoreNode {
     await this.#ports.transport.close();
   }
 
-  /** A membership applies to addresses immediately, and to everything else once it is durable. */
-  #learn({ clusterVersion, membership }: ClusterFacts): Promise<void> {
-    this.cluster.addressBook.learnMembership(membership);
-    return this.identity.learn({ clusterVersion, membership: this.cluster.addressBook.membership });
+  /**
+   * A membership applies to addresses immediately, and to everything else once it is durable. The
+   * protection record applies immediately.
+   */
+  protected learn({ clusterVersion, membership, protection }: ClusterFacts): Promise<void> {
+    const { addressBook } = this.cluster;
+    addressBook.learnMembership(membership);
+    const facts = { clusterVersion, membership: addressBook.membership, protection };
+    const stored = this.identity.learn(facts);
+    this.protection.update();
+    return stored;
   }
 
   #versions(): VersionReport {
@@ -345,7 +371,7 @@ export class CoreNode {
           addressBook.mayActAs(envelope.from.replicaId, from.nonce);
         if (envelope.shardId !== PROPHET_SHARD || isFromMember()) store.receive(envelope);
       },
-      onFacts: (facts) => this.#inBackground(this.#learn(facts)),
+      onFacts: (facts) => this.#inBackground(this.learn(facts)),
       onCall: (request, from, options) =>
         probeOwnGroup(request, from, ownGroup) ?? onCall(request, from, options),
       onSnapshot: (_from, header, chunks) => store.receiveSnapshot(header, chunks),

@@ -19,6 +19,7 @@ import type { QuarantinedShard } from '../core/store/local-store.ts';
 import type { MemberState } from '../integrity/disk-identity/prophet-member.ts';
 import type { ReplicationWatch } from '../prophet/client/replication-watch.ts';
 import type { Health, HealthCheck, TlsHealth } from '../server/admin/admin-service.ts';
+import { LOCKED_OUT, type Protection } from '../server/auth/protection.ts';
 
 export interface DiskState {
   readonly level: DiskLevel;
@@ -42,6 +43,7 @@ export interface NodeHealthOptions {
 interface AuthState extends Pick<Verifiers, 'serviceAccounts'> {
   /** Absent without `--auth`. */
   readonly policy?: PolicySource | undefined;
+  readonly protection?: Pick<Protection, 'isSet'>;
 }
 
 /** The maximum number of corrupt replicas that a warning lists. */
@@ -115,7 +117,12 @@ export class NodeHealth {
     }
     checks.push(...authChecks(auth, roles));
     const tls = this.#options.tls?.();
-    const report = { isLive: true, checks, ...(auth.policy && { isAuthEnabled: true }) };
+    const report = {
+      isLive: true,
+      checks,
+      ...(auth.policy && { isAuthEnabled: true }),
+      ...(auth.protection?.isSet && { isProtected: true }),
+    };
     if (tls === undefined) return report;
     // Only a warning, because certificates that expire together would make all nodes unready.
     const { warning } = tls;
@@ -155,11 +162,12 @@ function check(name: string, holds: boolean, problem: string): HealthCheck {
  * nodes would fail together, and the operator needs them to repair Prophet.
  */
 function authChecks(
-  { policy: source, serviceAccounts }: AuthState,
+  { policy: source, protection, serviceAccounts }: AuthState,
   { isData }: NodeHealthOptions['roles'],
 ): HealthCheck[] {
   const name = 'auth';
-  if (source === undefined) return [];
+  if (source === undefined)
+    return protection?.isSet ? [{ name, problem: LOCKED_OUT.text, isPublic: true }] : [];
   if (isData && source.policy === undefined) {
     return [{ name, problem: source.problem ?? 'the policy is not loaded yet' }];
   }

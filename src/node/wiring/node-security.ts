@@ -7,7 +7,10 @@ import { ServiceAccountKeys } from '../server/auth/service-account-keys.ts';
 import { ServiceAccounts } from '../server/auth/service-accounts.ts';
 import { NodeTls, type NodeTlsOptions } from '../server/tls/node-tls.ts';
 
-export type SecurityPorts = Pick<NodeTlsOptions, 'clock' | 'observer' | 'onPlaintextCredentials'>;
+export type SecurityPorts = Pick<
+  NodeTlsOptions,
+  'clock' | 'observer' | 'onPlaintextCredentials' | 'isProtected'
+>;
 
 export interface NodeSecurity {
   readonly tls: NodeTls;

@@ -17,6 +17,7 @@ import { localReports } from '../server/admin/cluster-reports.ts';
 import { Admission } from '../server/admission.ts';
 import { AuthReports } from '../server/auth/auth-reports.ts';
 import { PolicyAdmin } from '../server/auth/policy-admin.ts';
+import { ProtectionChanges } from '../server/auth/protection-changes.ts';
 import { clientStreams } from '../server/grpc/client-stream.ts';
 import { admittedRequestsMax, serverLimits } from '../server/limits.ts';
 import { RequestMetrics } from '../server/request-metrics.ts';
@@ -43,6 +44,7 @@ export class Node extends CoreNode {
   readonly admission: Admission;
   /** Counts the requests of clients, over all protocols. */
   readonly requests: RequestMetrics;
+  readonly #protectionChanges: ProtectionChanges;
 
   constructor(ports: Ports, config: NodeConfig, ident: Ident) {
     const kinds = shardKinds(ports.clock);
@@ -57,7 +59,15 @@ export class Node extends CoreNode {
     // Changes of the access policy.
     const { tlsMode = 'off' } = config;
     const authReports = new AuthReports({ ...cluster, tlsMode, cache });
-    const policyAdmin = new PolicyAdmin({ ...cluster, reports: authReports });
+    const protection = new ProtectionChanges({
+      ...cluster,
+      protection: this.protection,
+      member: config.auth && this.prophetRole?.service,
+      facts: () => this.identity.facts,
+      learn: (facts) => this.learn(facts),
+    });
+    this.#protectionChanges = protection;
+    const policyAdmin = new PolicyAdmin({ ...cluster, reports: authReports, protection });
     this.policyAdmin = policyAdmin;
 
     // The features.
@@ -142,7 +152,7 @@ export class Node extends CoreNode {
       load: () => load.report(),
       onSplitAdvice: (advice) => load.takeAdvice(advice),
       jobs: [kv.merger, load, this.etcd.ports],
-      parts: [this.kv, this.etcd],
+      parts: [protection, this.kv, this.etcd],
       streams: {
         openBudget: () => admission.openPeer(),
         onClient: clientStreams({
@@ -159,9 +169,15 @@ export class Node extends CoreNode {
         onReads: (shard, reads) => load.meter.recordReads(shard, reads),
         reports,
         authReports,
+        protection,
         etcdPorts: { name: nodeName, ports: this.etcd.ports.own },
         catalog: this.etcd.catalog,
       },
     };
+  }
+
+  override async start(): Promise<void> {
+    await super.start();
+    this.#protectionChanges.start();
   }
 }

@@ -34,6 +34,7 @@ import { readShard } from '../prophet/client/prophet-codec.ts';
 import { handleEventsCall, type LocalReports } from '../server/admin/cluster-reports.ts';
 import { transferLocally } from '../server/admin/leader-transfer.ts';
 import type { AuthReports } from '../server/auth/auth-reports.ts';
+import type { ProtectionChanges } from '../server/auth/protection-changes.ts';
 
 export interface FeatureCalls extends Pick<ReadIndexCall, 'onReads'> {
   backup(request: BackupRequest, call: IncomingCall): Promise<BackupResponseInit>;
@@ -41,6 +42,7 @@ export interface FeatureCalls extends Pick<ReadIndexCall, 'onReads'> {
   probeMerge(request: ProbeReplicaRequest): ProbeReplicaResponseInit;
   readonly reports: LocalReports;
   readonly authReports: AuthReports;
+  readonly protection: Pick<ProtectionChanges, 'report'>;
   readonly etcdPorts: EtcdPortsResponseInit;
   readonly catalog: {
     createReplica(meta: ShardMeta): Promise<void>;
@@ -122,7 +124,8 @@ async function dispatch(
     }
     case 'authStatus': {
       const query = { minRevision: request.value.minRevision, deadline: call.deadline };
-      return { case: 'authStatus', value: await features().authReports.local(query) };
+      const status = await features().authReports.local(query);
+      return { case: 'authStatus', value: { ...status, ...features().protection.report() } };
     }
     case undefined:
       return unsupported();

@@ -152,6 +152,7 @@ const ROUTES: Readonly<Record<string, readonly [Need, string?]>> = {
   'GET /v1/options': ['monitor'],
   'GET /metrics': ['monitor'],
   'GET /v1/auth/status': ['monitor'],
+  'DELETE /v1/auth/protection': ['admin'],
   'POST /v1/stores/{id}/drain': ['admin'],
   'DELETE /v1/stores/{id}/drain': ['admin'],
   'POST /v1/shards/split': ['admin', '{"key":"m"}'],

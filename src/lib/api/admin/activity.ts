@@ -66,7 +66,7 @@ export interface RequestTotals {
 /** The fields of `GET /v1/health` that programs read. Older releases omit `tls` and `auth`. */
 export const HEALTH = {
   tls: optional(objectOf({ fingerprint: optional(stringIn), authorities: optional(stringsIn) })),
-  auth: optional(objectOf({ enabled: booleanIn })),
+  auth: optional(objectOf({ enabled: booleanIn, protected: optional(booleanIn) })),
   checks: listOf({ name: stringIn, warning: optional(stringIn) }),
 };
 export type NodeHealth = JsonOf<typeof HEALTH>;

@@ -18,7 +18,13 @@ const NODE = {
 export type NodeAuthStatus = JsonOf<typeof NODE>;
 
 /** `GET /v1/auth/status`. `revision` is Prophet's, and absent if its leader did not respond. */
-export const STATUS = { revision: optional(numberIn), nodes: listOf(NODE), unreachable: stringsIn };
+export const STATUS = {
+  revision: optional(numberIn),
+  nodes: listOf(NODE),
+  unreachable: stringsIn,
+  /** Present if nodes without `--auth` reject all clients. */
+  protected: optional(booleanIn),
+};
 export type AuthStatus = JsonOf<typeof STATUS>;
 
 const PERMISSION = {
@@ -52,6 +58,10 @@ export type ListedToken = JsonOf<typeof TOKEN>;
 /** The policy revision that includes a change, and the nodes that may still use an older one. */
 export const CHANGE = { revision: numberIn, pendingNodes: stringsIn };
 export type ChangeResult = JsonOf<typeof CHANGE>;
+
+/** `DELETE /v1/auth/protection`: the nodes that have not confirmed it. */
+export const UNPROTECTED = { pendingNodes: stringsIn };
+export type Unprotected = JsonOf<typeof UNPROTECTED>;
 
 /** `POST /v1/auth/tokens`. `token` is the secret. */
 export const NEW_TOKEN = { ...CHANGE, ...TOKEN_TERMS, token: stringIn };

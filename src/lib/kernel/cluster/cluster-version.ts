@@ -88,6 +88,9 @@ export const POLICY_FENCE_VERSION = 18;
 /** A keyspace remembers its owner, and rejects its logins once it is released. */
 export const OWNER_VERSION = 18;
 
+/** Nodes record that all of them have run with `--auth`. */
+export const PROTECTION_VERSION = 18;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 18;
 

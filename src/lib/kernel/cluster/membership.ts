@@ -78,11 +78,13 @@ export function newerMembership(
   return (b?.revision ?? 0) > (a?.revision ?? 0) ? b : a;
 }
 
-/** Cluster state that nodes gossip to each other. Both fields only move forward. */
+/** Cluster state that nodes gossip to each other. All fields only move forward. */
 export interface ClusterFacts {
   readonly clusterVersion: number;
   /** Undefined until the first membership change. */
   readonly membership: Membership | undefined;
+  /** The counter of `protection.ts`. Absent while it is 0. */
+  readonly protection?: number | undefined;
 }
 
 /** The initial state of a new data directory. */
@@ -95,6 +97,10 @@ export const NO_FACTS: ClusterFacts = {
 export function mergeFacts(known: ClusterFacts, received: ClusterFacts): ClusterFacts {
   const clusterVersion = Math.max(known.clusterVersion, received.clusterVersion);
   const membership = newerMembership(known.membership, received.membership);
-  const isSame = clusterVersion === known.clusterVersion && membership === known.membership;
-  return isSame ? known : { clusterVersion, membership };
+  const protection = Math.max(known.protection ?? 0, received.protection ?? 0);
+  const isSame =
+    clusterVersion === known.clusterVersion &&
+    membership === known.membership &&
+    protection === (known.protection ?? 0);
+  return isSame ? known : { clusterVersion, membership, ...(protection > 0 && { protection }) };
 }

@@ -8,7 +8,8 @@
 // cluster, a process that does not succeed the newest known incarnation of its store is "left
 // behind" and must exit.
 //
-// Hellos also spread the cluster version and Prophet's membership from node to node (ADR 0041).
+// Hellos also spread the cluster version, Prophet's membership (ADR 0041) and the protection
+// record (ADR 0081) from node to node.
 
 import { forgetOldest } from '../../../lib/collections/forget-oldest.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
@@ -81,7 +82,7 @@ export interface HandshakeOptions {
   readonly prophetMembers: readonly MemberAddress[];
   /** The highest cluster version that this node supports; that of this release by default. */
   readonly supportedVersion?: number | undefined;
-  /** Called when a peer reports a higher cluster version or a newer membership. */
+  /** Called when a peer reports newer facts. */
   readonly onFacts: (facts: ClusterFacts) => void;
   /** The store as this node has recorded it as a Prophet member, if at all. */
   readonly recordOf: (storeId: StoreId) => Registered | undefined;
@@ -142,6 +143,7 @@ export class Handshake {
       supportedVersion: this.#supportedVersion,
       clusterVersion: facts.clusterVersion,
       ...(facts.membership && { membership: facts.membership }),
+      protection: facts.protection ?? 0,
       fromAddress: this.#address,
       toStoreId,
       protocolVersion: PROTOCOL_VERSION,
@@ -169,7 +171,8 @@ export class Handshake {
     const theirs = { configured: hello.prophetMembers, membership };
     if (!isSameCluster(ours, theirs)) throw copiedClusterError(hello);
     const clusterVersion = reportedVersion(hello.clusterVersion);
-    const facts = mergeFacts(this.#newestFacts, { clusterVersion, membership });
+    const { protection } = hello;
+    const facts = mergeFacts(this.#newestFacts, { clusterVersion, membership, protection });
     this.checkTarget(hello.toStoreId);
     const peer = {
       storeId: hello.fromStoreId,

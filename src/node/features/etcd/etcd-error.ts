@@ -1,5 +1,6 @@
 // The errors of the etcd API. Clients compare etcd's texts exactly.
 
+import { LockedOutError } from '../../../lib/kernel/cluster/protection.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 
 /** The status codes of gRPC. */
@@ -169,6 +170,7 @@ export function toEtcdError(error: EtcdError | MatrixError): EtcdError {
     case 'TIMEOUT':
       return etcdError(reasonOfTimeout(error.cause));
     default:
+      if (error instanceof LockedOutError) return new EtcdError(CODE.unavailable, error.text);
       return etcdError('noLeader');
   }
 }

@@ -88,12 +88,13 @@ export function encodeIdent(ident: Ident): Uint8Array {
   writer.u64(ident.storeId).u64(ident.incarnation).u32(ident.earlier.length);
   for (const incarnation of ident.earlier) writer.u64(incarnation);
   writer.bool(ident.isVoid === true);
-  const { clusterVersion, membership } = ident.facts;
+  const { clusterVersion, membership, protection } = ident.facts;
   if (clusterVersion === FIRST_CLUSTER_VERSION) {
     return checksummedRecord(FIRST_VERSION_FORMAT, identKey(), writer.finish());
   }
   writer.u32(clusterVersion).bool(membership !== undefined);
   if (membership !== undefined) writeMembership(writer, membership);
+  if (protection !== undefined) writer.u32(protection);
   return checksummedRecord(FORMAT, identKey(), writer.finish());
 }
 
@@ -130,7 +131,12 @@ function readFacts(reader: ByteReader): ClusterFacts {
   if (clusterVersion <= FIRST_CLUSTER_VERSION) {
     throw new DecodeError(`Format ${FORMAT} cannot have cluster version ${clusterVersion}`);
   }
-  return { clusterVersion, membership: reader.bool() ? readMembership(reader) : undefined };
+  const membership = reader.bool() ? readMembership(reader) : undefined;
+  return {
+    clusterVersion,
+    membership,
+    ...(reader.remaining() > 0 && { protection: reader.u32() }),
+  };
 }
 
 /** Throws UNSUPPORTED for a newer cluster version, whose records this release sees as corrupt. */

@@ -67,6 +67,11 @@ export class OwnIdentity {
     return this.#latest.facts.clusterVersion;
   }
 
+  /** The newest protection record that this node has heard of. It may not be durable yet. */
+  get reportedProtection(): number {
+    return this.#latest.facts.protection ?? 0;
+  }
+
   /** Resolves when these facts, or newer ones, are durable and announced. */
   learn(received: ClusterFacts): Promise<void> {
     if (mergeFacts(this.facts, received) === this.facts) return Promise.resolve();

@@ -89,6 +89,8 @@ export interface Health {
   /** Absent with `--tls off`. */
   readonly tls?: TlsHealth | undefined;
   readonly isAuthEnabled?: boolean;
+  /** The node has the record that all nodes have run with `--auth`. */
+  readonly isProtected?: boolean;
 }
 
 export interface TlsHealth {
@@ -108,6 +110,8 @@ export interface HealthCheck {
   readonly problem: string;
   /** A problem that is worth reporting but does not fail the check. */
   readonly warning?: string;
+  /** A probe shows the check also to a caller without the permission `monitor`. */
+  readonly isPublic?: true;
 }
 
 export interface AdminService {

@@ -1,7 +1,7 @@
 // Serves administrators' requests about the policy. It commits a change in Prophet, and then makes
 // every node load it, so that a new token works and a revoked one fails when the call returns.
 
-import type { AuthStatus, ChangeResult } from '../../../lib/api/admin/auth.ts';
+import type { AuthStatus, ChangeResult, Unprotected } from '../../../lib/api/admin/auth.ts';
 import type { Policy } from '../../../lib/auth/policy.ts';
 import { checkChange } from '../../../lib/auth/policy-limits.ts';
 import type {
@@ -19,11 +19,13 @@ import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { failWithoutQuorum, type MajorityWatch } from '../admin/prophet-majority.ts';
 import type { AuthReports } from './auth-reports.ts';
 import { PolicyWriter, type PolicyWriterOptions } from './policy-writer.ts';
+import type { ProtectionChanges } from './protection-changes.ts';
 import { readPolicy, readRevision } from './read-policy.ts';
 
 export interface PolicyAdminOptions extends PolicyWriterOptions, MajorityWatch {
   readonly prophet: ProphetService;
   readonly reports: AuthReports;
+  readonly protection: Pick<ProtectionChanges, 'isSet' | 'clear'>;
 }
 
 /** How long a change waits for the nodes to load it. */
@@ -72,14 +74,18 @@ export class PolicyAdmin implements PolicyService {
   }
 
   async status(context: PolicyContext): Promise<AuthStatus> {
-    const { prophet, addressBook, reports } = this.#options;
+    const { prophet, addressBook, reports, protection } = this.#options;
     const deadline = this.#deadline(REPORT_TIMEOUT_MS, context);
     const nodes = [...addressBook.members, ...addressBook.stores];
     const [revision, collected] = await Promise.all([
       readRevision(prophet, deadline).catch(ignoreCallFailure),
       reports.collect(nodes, { minRevision: 0, deadline }),
     ]);
-    return { revision, ...collected };
+    return { revision, ...collected, ...(protection.isSet && { protected: true }) };
+  }
+
+  unprotect(): Promise<Unprotected> {
+    return this.#options.protection.clear();
   }
 
   /** Names the nodes that block the cluster version, which an older Prophet member cannot do. */

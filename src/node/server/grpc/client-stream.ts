@@ -285,7 +285,7 @@ export class ClientStream implements LinkEvents<Uint8Array> {
       const account = this.#account.select(hasPermissions, this.#credential.user);
       // A ping needs no credentials. The services check all other operations in full.
       if (!hasPermissions && request.case !== undefined) {
-        this.#credential.authorize('authenticated', request.case);
+        this.#credential.authenticate(request.case);
       }
       if (operation.error !== undefined) throw operation.error;
       allocation = account.enter(receivedBytes);

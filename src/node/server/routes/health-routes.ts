@@ -88,7 +88,8 @@ function probe(request: RouteRequest, { name, field }: Probe, health: Health): R
   const { query, context } = request;
   const isOk = health[field];
   const lines = [`${name} ${isOk ? 'ok' : 'failed'}`];
-  const checks = context.credential?.allows('monitor') === true ? health.checks : [];
+  const mayMonitor = context.credential?.allows('monitor') === true;
+  const checks = health.checks.filter(({ isPublic }) => mayMonitor || isPublic);
   for (const check of checks) {
     if (check.problem !== '') lines.push(`[-] ${check.name}: ${check.problem}`);
     else if (check.warning !== undefined) lines.push(`[!] ${check.name}: ${check.warning}`);
@@ -98,13 +99,13 @@ function probe(request: RouteRequest, { name, field }: Probe, health: Health): R
 }
 
 function healthToJson(admin: AdminService): NodeHealth & JsonObject {
-  const { isLive, isReady, checks, tls, isAuthEnabled = false } = admin.health();
+  const { isLive, isReady, checks, tls, isAuthEnabled = false, isProtected } = admin.health();
   return {
     storeId: admin.storeId,
     live: isLive,
     ready: isReady,
     tls: tlsToJson(tls),
-    auth: { enabled: isAuthEnabled },
+    auth: { enabled: isAuthEnabled, ...(isProtected && { protected: true }) },
     checks: checks.map(({ name, problem, warning }) => ({
       name,
       ok: problem === '',

@@ -52,6 +52,12 @@ export function policyRoutes(service: PolicyService): Route[] {
       handle: async ({ context }) => jsonResponse(await service.status(context)),
     },
     {
+      ...REMOVE,
+      path: '/v1/auth/protection',
+      summary: 'Lets nodes without --auth serve clients again',
+      handle: async ({ context }) => jsonResponse(await service.unprotect(context)),
+    },
+    {
       ...READ,
       path: '/v1/auth/roles',
       summary: 'Lists the roles and their permissions',

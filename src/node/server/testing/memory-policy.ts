@@ -1,7 +1,7 @@
 // A policy in memory, for tests of the APIs. It applies changes by the same rules as Prophet, and
 // is also the source that a server checks requests against.
 
-import type { AuthStatus, ChangeResult } from '../../../lib/api/admin/auth.ts';
+import type { AuthStatus, ChangeResult, Unprotected } from '../../../lib/api/admin/auth.ts';
 import { EMPTY_POLICY, type Policy } from '../../../lib/auth/policy.ts';
 import { applyChange } from '../../../lib/auth/policy-change.ts';
 import type {
@@ -41,6 +41,10 @@ export class MemoryPolicy implements PolicyService, PolicySource {
     const expiresAt = createdAt + ttlMs;
     const record = { hash: hashToken(secret), user, description, createdAt, expiresAt };
     return { ...(await this.change({ type: 'create-token', token: record })), secret, record };
+  }
+
+  async unprotect(): Promise<Unprotected> {
+    return { pendingNodes: this.pendingNodes };
   }
 
   async status(): Promise<AuthStatus> {

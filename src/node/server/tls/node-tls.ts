@@ -46,6 +46,8 @@ export interface NodeTlsOptions {
   readonly onPlaintextCredentials?:
     | ((socket: ClientSocket, header: string) => string | undefined)
     | undefined;
+  /** While this is true, peers need TLS in either mode, because a peer can read every key. */
+  readonly isProtected?: (() => boolean) | undefined;
   readonly store: CredentialStore;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -100,7 +102,7 @@ export class NodeTls implements PeerSecurity {
       return this.#counted(await connectTls(place, { options, verify, signal }));
     } catch (error) {
       if (!(error instanceof NotTlsError)) throw error;
-      if (this.#options.mode === 'prefer') return this.#counted(await connectPlain(place, signal));
+      if (this.#allowsPlainPeers) return this.#counted(await connectPlain(place, signal));
       const text = 'The node does not accept TLS: start it with --tls-dir';
       report({ reason: 'plaintext', text });
       throw new MatrixError('UNAVAILABLE', text);
@@ -113,7 +115,7 @@ export class NodeTls implements PeerSecurity {
 
   peerRejection(socket: Socket): MatrixError | undefined {
     if (!(socket instanceof TLSSocket)) {
-      if (this.#options.mode === 'prefer') return undefined;
+      if (this.#allowsPlainPeers) return undefined;
       return new MatrixError('UNSUPPORTED', TLS_REQUIRED);
     }
     const failure = this.#verify(socket);
@@ -169,6 +171,10 @@ export class NodeTls implements PeerSecurity {
   close(): void {
     this.#peers.close();
     this.#options.store.close();
+  }
+
+  get #allowsPlainPeers(): boolean {
+    return this.#options.mode === 'prefer' && this.#options.isProtected?.() !== true;
   }
 
   #accept(socket: Socket, options: DetectOptions & { readonly port: Port }): void {

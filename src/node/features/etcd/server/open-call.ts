@@ -298,10 +298,12 @@ function authorizationOf(headers: Headers): string | undefined {
 }
 
 /**
- * Rejects an API token on an unencrypted connection, which is the only check of a public method.
+ * Rejects an API token on an unencrypted connection, and any call to a node that is locked out.
+ * These are the only checks of a public method.
  * The text is not `invalid auth token`, after which the Go client would authenticate endlessly.
  */
 export function rejectExposed(credential: Credential): void {
+  credential.rejectIfLockedOut(AUTHENTICATE);
   try {
     credential.authorize('none', AUTHENTICATE);
   } catch (error) {
