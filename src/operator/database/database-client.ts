@@ -121,6 +121,10 @@ export class DatabaseClient {
     await this.request(node, { method: 'DELETE', path: `/v1/stores/${storeId}/drain` });
   }
 
+  async unprotect(node: NodeEndpoint): Promise<void> {
+    await this.request(node, { method: 'DELETE', path: '/v1/auth/protection' });
+  }
+
   /** `force` tells Prophet that all members are configured with `--join`. */
   async addMember(
     node: NodeEndpoint,

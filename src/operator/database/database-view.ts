@@ -26,6 +26,8 @@ export interface NodeTls {
 export interface NodeReport {
   /** False for a release that has no `--auth`. */
   readonly supportsAuth: boolean;
+  /** Nodes without `--auth` would reject all clients. */
+  readonly isProtected: boolean;
   /** The fingerprints of its certificate, and of the authorities that it trusts. */
   readonly fingerprint: string | undefined;
   readonly authorities: readonly string[];
@@ -123,7 +125,12 @@ export function readDatabase(
 
 export function readReport({ auth, tls }: NodeHealth): NodeReport {
   const { fingerprint, authorities = [] } = tls ?? {};
-  return { supportsAuth: auth !== undefined, fingerprint, authorities };
+  return {
+    supportsAuth: auth !== undefined,
+    isProtected: auth?.protected === true,
+    fingerprint,
+    authorities,
+  };
 }
 
 /** Returns the pod's newest store, preferring one that is not removed. A pod may have several. */

@@ -194,6 +194,8 @@ function describeAction(action: AnyAction): string {
       return `remove Prophet member ${action.memberId} (${action.pod})`;
     case 'replace-member':
       return `replace Prophet member ${action.memberId} (${action.pod}): ${action.reason}`;
+    case 'unprotect':
+      return 'let nodes without authentication serve clients, as spec.tls.mode asks';
     case 'drain':
       return `drain store ${action.storeId} (${action.pod})`;
     case 'cancel-drain':

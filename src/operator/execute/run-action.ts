@@ -53,6 +53,8 @@ export async function runAction(
         name: action.pod,
         id: action.memberId,
       });
+    case 'unprotect':
+      return await database.unprotect(sourceOf(world));
     case 'drain':
       return await database.drain(sourceOf(world), action.storeId);
     case 'cancel-drain':

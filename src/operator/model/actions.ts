@@ -60,6 +60,8 @@ export type Action =
       readonly claim: VolumeClaim;
       readonly reason: string;
     }
+  /** Lets nodes without `--auth` serve clients. */
+  | { readonly type: 'unprotect' }
   | { readonly type: 'drain'; readonly storeId: number; readonly pod: string }
   | { readonly type: 'cancel-drain'; readonly storeId: number; readonly pod: string };
 
@@ -115,6 +117,7 @@ export const EVENT_REASONS: Readonly<Record<AnyAction['type'], string | undefine
   'remove-member': 'MemberRemoved',
   'replace-member': 'MemberReplaced',
   'replace-member-volume': 'VolumeReplaced',
+  unprotect: 'ProtectionCleared',
   drain: 'StoreDraining',
   'cancel-drain': 'StoreTakenBack',
   // No event, because the change that causes the annotation has its own.

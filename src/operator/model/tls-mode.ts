@@ -5,6 +5,7 @@
 import { COMPONENTS, LABELS } from '../cluster/names.ts';
 import { TLS_MODES, type TlsMode } from '../cluster/tls-spec.ts';
 import type { ObjectMeta } from '../kube/objects.ts';
+import { hasServed } from './history.ts';
 import { failureOf } from './pod-failure.ts';
 import { leafOf, type TlsState } from './tls-state.ts';
 import { isReady, newestRevision, ownPods, setOf, type World } from './world.ts';
@@ -50,6 +51,7 @@ export function nextMode(world: World): TlsMode {
   const inUse = modesInUse(world);
   if (inUse.every((mode) => mode === wanted)) return wanted;
   if (enablingBlocker(world) !== undefined) return 'Off';
+  if (requiresTls(world) && mayBeProtected(world)) return 'Require';
   // An older operator may have written a template without TLS. Prefer would turn authentication
   // off everywhere, which is justified only if a node with Off serves and must stay connected.
   const isOffServing = ownPods(world).some((pod) => modeOf(pod) === 'Off' && isReady(pod));
@@ -59,6 +61,17 @@ export function nextMode(world: World): TlsMode {
   const sets = COMPONENTS.flatMap((component) => setOf(world, component) ?? []);
   const isSettled = sets.every((set) => newestRevision(set) !== undefined);
   return isSettled || inUse.includes(wanted) ? wanted : 'Prefer';
+}
+
+/** Whether the spec asks for nodes without `--auth`, but the cluster would lock them out. */
+export function mustUnprotect(world: World): boolean {
+  const reports = [...(world.tls?.reports.values() ?? [])];
+  return wantedMode(world) !== 'Require' && reports.some(({ isProtected }) => isProtected);
+}
+
+/** Only a node with `--auth` can clear the record, so none loses it while the record is unknown. */
+function mayBeProtected(world: World): boolean {
+  return mustUnprotect(world) || (world.tls?.reports.size === 0 && hasServed(world));
 }
 
 /** Why TLS cannot be enabled yet. The first pod with TLS would not start, and cost a replica. */

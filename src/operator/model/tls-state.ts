@@ -22,7 +22,7 @@ export interface TlsState {
   readonly issuerProblem: string;
   /** The Secrets that exist, without their data. */
   readonly secrets: readonly KubeObject[];
-  /** By pod. Nodes are asked only before TLS is enabled and while an authority is replaced. */
+  /** By pod. Nodes are asked only while TLS is turned on or off, or an authority is replaced. */
   readonly reports: ReadonlyMap<string, NodeReport>;
   /** The newest known service account keys, from the API server, issuer or trust ConfigMap. */
   readonly accounts: AccountKeys | undefined;

@@ -20,7 +20,7 @@ import type { DatabaseClient } from '../database/database-client.ts';
 import type { NodeEndpoint, NodeReport, NodeTls } from '../database/database-view.ts';
 import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import type { Certificate, ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
-import { modeOf, usesTls } from '../model/tls-mode.ts';
+import { modeOf, modesInUse, usesTls } from '../model/tls-mode.ts';
 import type { Leaf, Leaves, TlsState } from '../model/tls-state.ts';
 import { type ClusterObjects, clusterIdOf, conditionOf, ownPods } from '../model/world.ts';
 import type { AccountKeys, TlsOptions } from '../objects/tls-objects.ts';
@@ -79,7 +79,8 @@ export class TlsObserver {
       issuedLeafOf(all, { holder, now: clock.wallNow() });
     const issuerProblems = spec.issuerRef === undefined ? [] : HOLDERS.map(issuedLeaf);
     const endpoints = endpointsOf(input, nodeTlsOf(all, { trusted, published }));
-    const needsReports = trusted.length > 1 || !usesTls(input);
+    const isOpening = input.spec.tls?.mode !== 'Require' && modesInUse(input).includes('Require');
+    const needsReports = trusted.length > 1 || !usesTls(input) || isOpening;
     const tls: TlsState = {
       spec,
       options,

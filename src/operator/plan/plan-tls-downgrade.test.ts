@@ -90,3 +90,19 @@ test('nodes may start unprotected for as long as a pod or a template lacks authe
   assert.deepEqual(model.settle(findStranded), []);
   assert.deepEqual(modesInUse(model.world), ['Off']);
 });
+
+test('no pod loses authentication before the protection record is cleared', () => {
+  const model = new TlsModel({ tls: {} });
+  model.isProtected = true;
+  model.settle();
+  assert.equal(model.isProtected, true);
+  model.spec = { tls: { mode: 'Disabled' } };
+  // Nodes that do not respond may have the record.
+  const { world } = model;
+  const tls = { ...must(world.tls, 'The cluster has TLS'), reports: new Map() };
+  assert.equal(nextMode({ ...world, tls }), 'Require');
+  model.reconcile(() => false);
+  assert.equal(nextMode(model.world), 'Require');
+  model.settle();
+  assert.deepEqual([model.isProtected, modesInUse(model.world)], [false, ['Off']]);
+});

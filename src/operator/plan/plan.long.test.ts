@@ -32,6 +32,7 @@ function reasonOf(world: ReturnType<typeof worldOf>, type = 'Ready'): string | u
 function describeActions(world: ReturnType<typeof worldOf>): readonly string[] {
   return plan(world).actions.map((action) => {
     if (action.type === 'fit-claim') return `${action.type} ${action.claim.metadata.name}`;
+    if (action.type === 'unprotect') return action.type;
     const { pod } = action;
     return `${action.type} ${typeof pod === 'string' ? pod : pod.metadata.name}`;
   });

@@ -13,6 +13,7 @@ import {
   type RetentionAction,
   type TlsAction,
 } from '../model/actions.ts';
+import { mustUnprotect } from '../model/tls-mode.ts';
 import { clusterIdOf, conditionOf, databaseOf, hasConflicts, type World } from '../model/world.ts';
 import { annotateClaims } from '../policies/annotate-claims.ts';
 import { deleteClaims } from '../policies/delete-claims.ts';
@@ -76,6 +77,7 @@ export function plan(observed: World): Plan {
     ...(isRunning
       ? [...deleteClaims(world), ...recreateClaims(world), ...recreateStuckPods(world)]
       : []),
+    ...(isRunning && mustUnprotect(world) ? [{ type: 'unprotect' } as const] : []),
     ...(move?.actions ?? []),
     ...(isRunning ? unblockDrain(world) : []),
   ];

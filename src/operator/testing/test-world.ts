@@ -313,6 +313,7 @@ export function volumeOf(name: string, terms?: readonly NodeSelectorTerm[]): Per
 /** The planned actions, each as its type and the name of its target. */
 export function actionsIn(world: World): readonly string[] {
   return plan(world).actions.map((action) => {
+    if (action.type === 'unprotect') return action.type;
     const target = 'pod' in action ? action.pod : action.claim;
     return `${action.type} ${typeof target === 'string' ? target : target.metadata.name}`;
   });

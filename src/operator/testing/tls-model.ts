@@ -49,6 +49,8 @@ export class TlsModel {
   /** Replaces parts of the observation. */
   observed: Partial<TlsState> = {};
   restarts = 0;
+  /** The nodes' record that all have run with `--auth`. Only a test sets it. */
+  isProtected = false;
   /** The templates that the StatefulSet controller has observed, and creates pods from. */
   readonly #templates = new Map<Component, Template>();
   readonly #authorities = new Map<string, Authority>();
@@ -105,6 +107,7 @@ export class TlsModel {
     }
     for (const action of planned.tls.filter(succeeds)) this.#run(action);
     for (const action of planned.actions.filter(succeeds)) {
+      if (action.type === 'unprotect') this.isProtected = false;
       if (action.type !== 'restart-pod') continue;
       this.pods.delete(action.pod.metadata.name);
       this.restarts += 1;
@@ -222,7 +225,13 @@ export class TlsModel {
       const isVerified = this.trusted.includes(files?.leaf.authority.fingerprint ?? '');
       const isAccepted = mode === 'Prefer' || authorities.includes(operator);
       if (isDown || (mode !== 'Off' && !(isVerified && isAccepted))) continue;
-      reports.set(name, { supportsAuth, authorities, fingerprint: files?.leaf.fingerprint });
+      const { isProtected } = this;
+      reports.set(name, {
+        supportsAuth,
+        isProtected,
+        authorities,
+        fingerprint: files?.leaf.fingerprint,
+      });
     }
     return reports;
   }
