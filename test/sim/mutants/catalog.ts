@@ -55,7 +55,7 @@ export const CATALOG: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/etcd/leader/keyspace-leader.ts',
-        replace: 'Math.max(state.revision, last)',
+        replace: 'Math.max(state.revision, last.revision)',
         by: 'state.revision',
       },
     ],
