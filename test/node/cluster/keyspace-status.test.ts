@@ -14,6 +14,7 @@ import {
   Watch,
 } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { EtcdListener } from '../../../src/node/config/etcd-listen.ts';
+import { clusterIdentity } from '../../../src/node/features/etcd/client/auth-copies.ts';
 import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { probeRoutes } from '../../../src/node/features/etcd/server/probe-routes.ts';
 import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-machine.ts';
@@ -151,6 +152,18 @@ test('without a quorum, a node says so, whether it has a replica or not', async 
     await put('a', '3', { node, requiresLeader: true });
     assert.deepEqual((await call(status, {}, { node })).errors, []);
   }
+});
+
+test('without a quorum, a node checks Status against the users that it last saw', async () => {
+  const { cluster, admin, create, call, put } = await startKeyspaces();
+  await create('k');
+  await admin((keyspaces, limit) => keyspaces.configure({ name: 'k', authEnabled: true }, limit));
+  const user = { identity: clusterIdentity(() => true) };
+  await put('a', '1', user);
+  cluster.isCut = ({ from, to }) => /n2|n3/.test(from + to);
+  assert.deepEqual((await call(status, {}, user)).errors, [NO_LEADER.message]);
+  assert.ok((await call(memberList, {}, user)).members.length > 0);
+  await assert.rejects(call(status, {}), { failure: 'userEmpty' });
 });
 
 test('a call that requires a leader waits out a failover', async () => {

@@ -129,8 +129,10 @@ export class LeaderMonitor {
 
   #lastView(keyspace: string): KeyspaceView {
     const last = this.#probes.get(keyspace)?.last;
-    const { header = NO_HEADER, value = UNKNOWN, authTag = 0 } = last ?? {};
+    const { header = NO_HEADER, value = UNKNOWN } = last ?? {};
     const memberId = this.#options.memberId();
+    // Any other tag than that of the node's copy would need a leader to check the caller.
+    const authTag = this.#options.router.auth.known(keyspace)?.tag ?? last?.authTag ?? 0;
     return { header: { ...header, memberId }, value: { ...value, leaderStoreId: NO_ID }, authTag };
   }
 
