@@ -3,10 +3,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { every } from '../../../src/lib/kernel/clock.ts';
 import { Election } from '../../../src/lib/wire/gen/etcd/election_pb.ts';
 import { Lock } from '../../../src/lib/wire/gen/etcd/lock_pb.ts';
 import {
   AlarmType,
+  Auth,
   Cluster,
   KV,
   Lease,
@@ -164,6 +166,22 @@ test('without a quorum, a node checks Status against the users that it last saw'
   assert.deepEqual((await call(status, {}, user)).errors, [NO_LEADER.message]);
   assert.ok((await call(memberList, {}, user)).members.length > 0);
   await assert.rejects(call(status, {}), { failure: 'userEmpty' });
+});
+
+test("a stranger's logins to unknown keyspaces do not lock out a user of the cluster", async () => {
+  const { cluster, admin, create, begin, put } = await startKeyspaces();
+  await create('k');
+  await admin((keyspaces, limit) => keyspaces.configure({ name: 'k', authEnabled: true }, limit));
+  const errors = new Set<string>();
+  const flood = every(cluster.member('n4').clock, 1, () => {
+    for (let at = 0; at < 130; at += 1)
+      begin(Auth.methods.authenticate, {}, { keyspace: `unknown-${at}` }).catch(({ code }) =>
+        errors.add(code),
+      );
+  });
+  await cluster.run(5);
+  await put('a', '1', { identity: clusterIdentity(() => true) }).finally(() => flood.cancel());
+  assert.ok(errors.has('OVERLOADED'));
 });
 
 test('a call that requires a leader waits out a failover', async () => {

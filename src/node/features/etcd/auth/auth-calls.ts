@@ -123,7 +123,7 @@ export class AuthCalls {
     call: KeyspaceContext,
   ): Promise<AuthenticateResponseInit> {
     // The next call may create `default`, or else explains that the keyspace is missing.
-    const auth = await this.#router.auth.current(call.keyspace).catch(ignoreNotFound);
+    const auth = await this.#router.auth.lookUp(call.keyspace).catch(ignoreNotFound);
     if (auth?.isEnabled !== true) throw etcdError('authNotEnabled');
     const user = auth.isReleased ? undefined : auth.users.get(name);
     if (user?.options?.noPassword === true) throw etcdError('noPasswordUser');

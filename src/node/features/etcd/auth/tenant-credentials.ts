@@ -89,7 +89,7 @@ export class TenantCredentials {
     const rejected = method === 'token' ? INVALID_TOKEN : undefined;
     let state: AuthState | undefined = auth.known(keyspace);
     try {
-      if (state === undefined || !identity.validityIn(state)) state = await auth.current(keyspace);
+      if (state === undefined || !identity.validityIn(state)) state = await auth.lookUp(keyspace);
     } catch (error) {
       if (error instanceof MatrixError) return denial('unavailable', error.text);
       // A stranger must not learn that the keyspace does not exist.

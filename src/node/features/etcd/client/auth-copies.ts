@@ -51,7 +51,7 @@ interface Fetches {
 const FETCH_MS = 5000;
 const COPIES_BYTES_MAX = 64 * 1024 * 1024;
 const COPY_OVERHEAD_BYTES = 4096;
-/** Anybody can name any keyspace in a login. This bounds the fetches for unknown names. */
+/** Bounds the fetches that strangers can cause. */
 const FETCHES_MAX = 128;
 
 export class AuthCopies {
@@ -106,14 +106,17 @@ export class AuthCopies {
     return isUsable ? this.#keep(keyspace, local) : await this.current(keyspace);
   }
 
+  /** Like `current`, for a caller who is not authenticated yet and can name any keyspace. */
+  lookUp(keyspace: string): Promise<AuthState> {
+    const hasRoom = this.#fetches.size < FETCHES_MAX || this.#fetches.get(keyspace)?.next;
+    if (hasRoom || this.#held(keyspace) !== undefined) return this.current(keyspace);
+    return Promise.reject(new MatrixError('OVERLOADED', 'Too many keyspaces are being looked up'));
+  }
+
   /** Fetches a state that includes every change that was acknowledged before this call. */
   current(keyspace: string): Promise<AuthState> {
     const fetches = this.#fetches.get(keyspace) ?? { running: Promise.resolve(), next: undefined };
     if (fetches.next !== undefined) return fetches.next;
-    if (this.#fetches.size >= FETCHES_MAX && this.#held(keyspace) === undefined)
-      return Promise.reject(
-        new MatrixError('OVERLOADED', 'Too many keyspaces are being looked up'),
-      );
     this.#fetches.set(keyspace, fetches);
     const end = (): void => {
       if (fetches.next === undefined) this.#fetches.delete(keyspace);
