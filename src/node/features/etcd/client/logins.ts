@@ -54,8 +54,7 @@ export class Logins {
   }
 
   #isNew({ issuedAt }: Login): boolean {
-    const now = this.issuedAt;
-    if (issuedAt === undefined) return now === undefined;
+    if (issuedAt === undefined) return this.issuedAt === undefined;
     // A clock that is far ahead must not issue a token that lasts.
     return Math.abs(this.#options.clock.wallNow() - issuedAt) < LOGIN_TTL_MS;
   }
