@@ -153,7 +153,7 @@ export const OPTIONS = {
   'disk-crowded-percent': {
     value: 'N',
     default: '80',
-    help: 'disk usage (%) at which the store receives no new replicas',
+    help: 'disk usage (%) at which the store receives no new replicas, and rejects the new data of tenants above their share',
   },
   'disk-full-percent': {
     value: 'N',

@@ -18,6 +18,7 @@ const REASONS: Readonly<Record<KeyspaceLimit, string>> = {
   leases: 'LeasesFull',
   memory: 'NodeMemoryFull',
   disk: 'DiskFull',
+  share: 'DiskShareFull',
 };
 
 export const NOT_REPORTED = unknown({

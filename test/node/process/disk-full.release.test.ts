@@ -94,6 +94,59 @@ describe('full disks', { timeout: 300_000, skip }, () => {
     for (const index of [0, 1, 2]) assert.ok(nodes.isRunning(index), nodes.output(index));
   });
 
+  for (const valueBytes of [1000, VALUE_BYTES]) {
+    test(`a tenant that fills the volume with values of ${valueBytes} bytes harms no neighbor`, async () => {
+      nodes = await PlainNodes.prepare({ nodes: 1 });
+      await mount(nodes.dataDirectory(0), 256 * MIB);
+      await nodes.start(0, ...USUAL);
+      await nodes.untilReady([0], PATIENCE_MS);
+      const url = nodes.url(0);
+      const etcd = (keyspace: string, method: string, body: object): Promise<Reply> =>
+        call(`${url}/v3/kv/${method}`, {
+          method: 'POST',
+          headers: { 'matrixkv-keyspace': keyspace },
+          body: JSON.stringify(body),
+        });
+      const putSmall = (): Promise<Reply> => etcd('small', 'put', { key: 'YQ==', value: 'YQ==' });
+      for (const name of ['small', 'big', 'second'])
+        assert.equal((await mkv('keyspace', 'create', name, '-e', url.slice(7))).code, 0);
+      const { revision } = JSON.parse((await putSmall()).body).header;
+      const random = (bytes: number): string => randomBytes(bytes).toString('base64');
+      const putLarge = (keyspace: string): Promise<Reply> => {
+        const success = Array.from({ length: Math.min(VALUE_BYTES / valueBytes, 128) }, () => ({
+          request_put: { key: random(8), value: random(valueBytes) },
+        }));
+        return etcd(keyspace, 'txn', { success });
+      };
+      for (const keyspace of ['big', 'second', 'big', 'second']) {
+        const writer = async (): Promise<void> => {
+          while (!(await putLarge(keyspace)).body.includes('database space exceeded'));
+        };
+        await Promise.all(Array.from({ length: WRITERS }, writer));
+        const reply = await putSmall();
+        assert.equal(reply.status, 200, reply.body);
+        await pause(SETTLE_MS);
+      }
+      const old = await etcd('small', 'range', { key: 'YQ==', revision });
+      assert.equal(old.status, 200, old.body);
+
+      await etcd('big', 'deleterange', { key: 'AA==', range_end: 'AA==' });
+      await until({ what: 'the large tenant writes again', withinMs: PATIENCE_MS }, async () => {
+        const { status, body } = await putLarge('big');
+        return status === 200 ? '' : body;
+      });
+      assert.equal((await etcd('small', 'range', { key: 'YQ==', revision })).status, 200);
+      console.log(
+        nodes
+          .output(0)
+          .split('\n')
+          .filter((l) => /Disk/.test(l))
+          .map((l) => l.slice(0, 200))
+          .join('\n'),
+      ); // DEBUG
+    });
+  }
+
   test('lesson 16: a write that finds no space stops the node, and the ballast lets it restart', async () => {
     nodes = await PlainNodes.prepare({ nodes: 1 });
     const directory = nodes.dataDirectory(0);

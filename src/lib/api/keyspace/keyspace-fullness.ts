@@ -1,6 +1,6 @@
 // The limits that make a keyspace full, with the texts that `mkv`, console and operator share.
 
-export const KEYSPACE_LIMITS = ['quota', 'index', 'leases', 'memory', 'disk'] as const;
+export const KEYSPACE_LIMITS = ['quota', 'index', 'leases', 'memory', 'disk', 'share'] as const;
 
 export type KeyspaceLimit = (typeof KEYSPACE_LIMITS)[number];
 
@@ -30,6 +30,10 @@ const TEXTS: Readonly<Record<KeyspaceLimit, Explanation>> = {
     remedy: 'delete keys, add memory or nodes, or set a retention if it has none',
   },
   disk: { cause: 'a disk is full', remedy: 'delete data, or add disk space or nodes' },
+  share: {
+    cause: 'it holds more than its share of a disk that is short of space',
+    remedy: 'delete keys, add disk space or nodes, or set a retention if it has none',
+  },
 };
 
 export function isKnownLimit(limit: string): limit is KeyspaceLimit {

@@ -5,7 +5,7 @@
 export const DISK_LEVELS = ['roomy', 'crowded', 'full', 'exhausted'] as const;
 
 /**
- * - `crowded`: Prophet places no new replicas on the store.
+ * - `crowded`: the store gets no new replicas, and rejects the new data of its largest tenants.
  * - `full`: the store rejects new data but accepts deletes.
  * - `exhausted`: the ballast file has been released too. Deletes continue until `isOutOfSpace`.
  */
@@ -32,12 +32,20 @@ export const DEFAULT_DISK_THRESHOLDS: DiskThresholds = {
 
 /**
  * The uses of disk space, from the lowest usage limit to the highest:
+ * - `any-tenant`: new data of a tenant of any size;
+ * - `fair-tenant`: new data of a tenant within an equal share of the store;
  * - `write`: new data at its leader;
  * - `replication`: new data at a follower, in entries or a snapshot;
  * - `catch-up`: a backlog of entries that has stopped growing;
  * - `reclaim`: work that frees more space than it takes.
  */
-export type SpaceUse = 'write' | 'replication' | 'catch-up' | 'reclaim';
+export type SpaceUse =
+  | 'any-tenant'
+  | 'fair-tenant'
+  | 'write'
+  | 'replication'
+  | 'catch-up'
+  | 'reclaim';
 
 /** `reserved` means that the space is free, but admitted data that is not on disk may need it. */
 export type SpaceVerdict = 'free' | 'reserved' | 'used';
@@ -46,6 +54,10 @@ export type SpaceVerdict = 'free' | 'reserved' | 'used';
 export interface SpaceAccount {
   /** Whether the disk stays below the limit for this use when `bytes` more data arrive. */
   check(use: SpaceUse, bytes?: number): SpaceVerdict;
+  /** The disk space below the limit for this use, as measured. Negative above the limit. */
+  freeBelow(use: SpaceUse): number;
+  /** How much more data surely fits there, beside what is admitted. */
+  roomFor(use: SpaceUse): number;
   /** Records that this much data was admitted. */
   charge(bytes: number): void;
 }

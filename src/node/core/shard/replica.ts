@@ -720,8 +720,13 @@ export class Replica<Machine extends StateMachine = StateMachine> {
 
   /** Bytes not yet flushed to the engine: queued, unapplied, or applied only in memory. */
   get pendingBytes(): number {
+    return this.unappliedBytes + (this.machine.unflushedBytes ?? 0);
+  }
+
+  /** The size of the commands that are queued, or in the log and not applied. */
+  get unappliedBytes(): number {
     const unapplied = this.#raft.unapplied().reduce((sum, { data }) => sum + data.length, 0);
-    return this.#proposals.queuedBytes + unapplied + (this.machine.unflushedBytes ?? 0);
+    return this.#proposals.queuedBytes + unapplied;
   }
 
   notLeader(): MatrixError {

@@ -7,13 +7,15 @@
 // After each turn, `#perform` executes its effects, such as opening a new shard.
 
 import { type Clock, every, type Timer } from '../../../lib/kernel/clock.ts';
-import {
-  type DiskLevel,
-  rejectsWrites,
-  type SpaceAccount,
-} from '../../../lib/kernel/cluster/disk-level.ts';
+import type { DiskLevel, SpaceAccount } from '../../../lib/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
-import { type LogIndex, NO_ID, type ShardId, type StoreId } from '../../../lib/kernel/ids.ts';
+import {
+  type LogIndex,
+  NO_ID,
+  type ReplicaId,
+  type ShardId,
+  type StoreId,
+} from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import { type ReplicaDescriptor, replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
@@ -100,7 +102,12 @@ export interface StoreOptions {
 const SAMPLE_MS = 5000;
 const SWEEP_MS = 5000;
 const RECLAIM_MS = 1000;
-const UNLIMITED: SpaceAccount = { check: () => 'free', charge: () => {} };
+const UNLIMITED: SpaceAccount = {
+  check: () => 'free',
+  charge: () => {},
+  freeBelow: () => Infinity,
+  roomFor: () => Infinity,
+};
 /** The interval between early election attempts of newly started replicas. */
 const EARLY_ELECTION_TICKS = 6;
 /** Heartbeats are aligned up to this many awake replicas. More would make their turn too long. */
@@ -177,19 +184,21 @@ export class Store implements LocalStore {
 
     // Sources of work: peers, ticks and requests.
     const health = (leader: Replica): LocalShard['health'] => this.#describe(leader).health;
+    const downMs = (leader: Replica, id: ReplicaId): number =>
+      health(leader).find((one) => one.replicaId === id)?.downMs ?? 0;
     const memory = new MemoryAdmission({
       ...context,
       allowanceBytes: options.memoryAllowanceBytes ?? Number.POSITIVE_INFINITY,
-      downMs: (leader, id) => health(leader).find((one) => one.replicaId === id)?.downMs ?? 0,
+      downMs,
     });
     this.memory = memory;
-    const transmit = (envelope: Envelope): void => options.send(memory.withLimit(envelope));
+    const transmit = (envelope: Envelope): void => options.send(this.#withLimits(envelope));
     const messages = new RaftMessages({ ...context, factory, quarantine, transmit });
     this.#messages = messages;
     this.#rounds = new StoreRounds({ ...context, limits, peers: options.termPeers });
     this.#followerReads = new FollowerReads({ ...context, peers: options.readIndexPeers });
     this.#hibernation = new Hibernation({ ...context, messages, loop, timing });
-    const admission = new DiskAdmission({ ...context, space, health });
+    const admission = new DiskAdmission({ ...context, space, health, downMs });
     this.#appends = new AppendAdmission({ ...context, space });
     this.admission = admission;
 
@@ -240,7 +249,10 @@ export class Store implements LocalStore {
     this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context, this.snapshots)));
     this.#timers.push(
       every(clock, SWEEP_MS, () => this.#reclaimer.sweep(() => this.#boundaries())),
-      every(clock, RECLAIM_MS, () => this.#reclaimer.reclaimDead()),
+      every(clock, RECLAIM_MS, () => {
+        this.#reviewSpace();
+        this.#reclaimer.reclaimDead();
+      }),
     );
   }
 
@@ -347,7 +359,14 @@ export class Store implements LocalStore {
 
   diskIsAt(level: DiskLevel): void {
     this.admission.ownDisk(level);
-    this.#reclaimer.spaceIsShort(rejectsWrites(level));
+    this.#reviewSpace();
+  }
+
+  /** A tenant above its share can write again only once the space of its deletes is reclaimed. */
+  #reviewSpace(): void {
+    const { shares, isDiskFull } = this.admission;
+    shares.refresh();
+    this.#reclaimer.spaceIsShort(isDiskFull || shares.isRationed);
   }
 
   /** Sets the stores whose disks accept no new data, as reported by Prophet. */
@@ -387,8 +406,17 @@ export class Store implements LocalStore {
   receive(envelope: Envelope): void {
     if (this.#isStopped) return;
     this.#hibernation.recordContact(envelope.from.storeId);
-    this.memory.noteLimit(envelope);
+    if (isFollowerResponse(envelope)) {
+      this.memory.limits.note(envelope);
+      this.admission.limits.note(envelope);
+    }
     if (this.#appends.admits(envelope)) this.#messages.receive(envelope);
+  }
+
+  #withLimits(envelope: Envelope): Envelope {
+    const replica = isFollowerResponse(envelope) && this.#host.userShard(envelope.shardId);
+    if (!replica) return envelope;
+    return this.admission.limits.addTo(this.memory.limits.addTo(envelope, replica), replica);
   }
 
   confirmTerms(query: TermQuery): readonly boolean[] {
@@ -530,7 +558,8 @@ export class Store implements LocalStore {
       maybeStale: (shardId) => listener.onMaybeStale(shardId),
       replicaDropped: (shardId) => {
         const parts = [this.#logs, this.#hibernation, this.#hashes, this.#appends, this.#incoming];
-        for (const part of parts) part.forget(shardId);
+        for (const part of [...parts, this.memory.limits, this.admission.limits])
+          part.forget(shardId);
         for (const service of this.#services) service.onDropped?.(shardId);
       },
       replicaCorrupted: (replica, found) => this.#lifecycle.quarantine(replica, found),
@@ -548,4 +577,8 @@ export class Store implements LocalStore {
     const now = this.#options.clock.now();
     return describeShard(replica, { now, lastContactAt: (id) => this.#messages.lastContactAt(id) });
   }
+}
+
+function isFollowerResponse({ message: { type } }: Envelope): boolean {
+  return type === 'append-response' || type === 'heartbeat-response';
 }

@@ -52,6 +52,7 @@ export function toWireEnvelope(envelope: Envelope): EnvelopeInit {
     epoch: shard.epoch,
     term: message.term,
     memoryLimit: envelope.memoryLimit,
+    diskLimit: envelope.diskLimit,
     body: toBody(message),
   };
 }
@@ -72,6 +73,7 @@ export function fromWireEnvelope(wire: WireEnvelope): Envelope {
     },
     message: fromBody(wire.body, sender),
     ...(wire.memoryLimit !== undefined && { memoryLimit: wire.memoryLimit }),
+    ...(wire.diskLimit !== undefined && { diskLimit: wire.diskLimit }),
   };
 }
 

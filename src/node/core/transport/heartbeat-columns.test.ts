@@ -62,14 +62,15 @@ test('heartbeats and their responses round-trip through the columns', () => {
   assert.equal(read[0]?.isKnown, true);
 });
 
-test('a memory limit stays with its row', () => {
-  const columns = new HeartbeatColumns();
-  const limits = [undefined, 0, undefined, 2 ** 33, undefined];
-  for (const memoryLimit of limits)
-    columns.add({ ...envelope(RESPONSE), ...(memoryLimit !== undefined && { memoryLimit }) });
-  const read = readHeartbeats(overTheWire(columns), 1).map(({ memoryLimit }) => memoryLimit);
-  assert.deepEqual(read, limits);
-});
+for (const field of ['memoryLimit', 'diskLimit'] as const)
+  test(`a ${field} stays with its row`, () => {
+    const columns = new HeartbeatColumns();
+    const limits = [undefined, 0, undefined, 2 ** 33, undefined];
+    for (const limit of limits)
+      columns.add({ ...envelope(RESPONSE), ...(limit !== undefined && { [field]: limit }) });
+    const read = readHeartbeats(overTheWire(columns), 1).map((row) => row[field]);
+    assert.deepEqual(read, limits);
+  });
 
 test('hibernation is signalled in both directions, and a node without support for it stays awake', () => {
   const columns = new HeartbeatColumns();

@@ -27,22 +27,21 @@ export class HeartbeatColumns {
   readonly #isResponse: boolean[] = [];
   readonly #sleep: boolean[] = [];
   readonly #memoryLimit: number[] = [];
+  readonly #diskLimit: number[] = [];
 
   get size(): number {
     return this.#shardId.length;
   }
 
   /** Returns false if the message must be sent as a full envelope. */
-  add({ shardId, toStoreId, message, isKnown, memoryLimit }: Envelope): boolean {
+  add({ shardId, toStoreId, message, isKnown, memoryLimit, diskLimit }: Envelope): boolean {
     if (isKnown !== true) return false;
     if (message.type !== 'heartbeat' && message.type !== 'heartbeat-response') return false;
     // A `FollowerReport` is too rare to deserve columns.
     if (message.type === 'heartbeat-response' && (message.backlog || message.isStopping))
       return false;
-    if (memoryLimit !== undefined) {
-      while (this.#memoryLimit.length < this.size) this.#memoryLimit.push(NO_LIMIT);
-      this.#memoryLimit.push(memoryLimit);
-    }
+    this.#addLimit(this.#memoryLimit, memoryLimit);
+    this.#addLimit(this.#diskLimit, diskLimit);
     this.#shardId.push(shardId);
     this.#toStoreId.push(toStoreId);
     this.#fromReplicaId.push(message.from);
@@ -54,6 +53,12 @@ export class HeartbeatColumns {
     const sleep = message.type === 'heartbeat' ? message.maySleep : message.isAsleep;
     this.#sleep.push(sleep === true);
     return true;
+  }
+
+  #addLimit(column: number[], limit: number | undefined): void {
+    if (limit === undefined) return;
+    while (column.length < this.size) column.push(NO_LIMIT);
+    column.push(limit);
   }
 
   /** The frame's `heartbeats` field, omitted if there are none. */
@@ -71,6 +76,7 @@ export class HeartbeatColumns {
         isResponse: this.#isResponse,
         sleep: this.#sleep,
         memoryLimit: this.#memoryLimit,
+        diskLimit: this.#diskLimit,
       },
     };
   }
@@ -90,6 +96,7 @@ function readRow(wire: Heartbeats, row: number, fromStoreId: StoreId): Envelope 
   const message = readMessage(wire, row);
   const isProphet = shardId === PROPHET_SHARD;
   const memoryLimit = wire.memoryLimit[row] ?? NO_LIMIT;
+  const diskLimit = wire.diskLimit[row] ?? NO_LIMIT;
   return {
     shardId,
     toStoreId,
@@ -103,6 +110,7 @@ function readRow(wire: Heartbeats, row: number, fromStoreId: StoreId): Envelope 
     message,
     isKnown: true,
     ...(memoryLimit !== NO_LIMIT && { memoryLimit: checkedInteger(memoryLimit) }),
+    ...(diskLimit !== NO_LIMIT && { diskLimit: checkedInteger(diskLimit) }),
   };
 }
 

@@ -41,6 +41,8 @@ export interface Envelope {
   readonly isKnown?: boolean;
   /** In a follower's response: the `memoryBytes` at which its state machine is full. */
   readonly memoryLimit?: number;
+  /** Likewise its `sizeBytes`, if its disk is getting short (`store/space/disk-shares.ts`). */
+  readonly diskLimit?: number;
 }
 
 export interface CallOptions {

@@ -61,6 +61,20 @@ export class SpaceLedger implements SpaceAccount {
     return this.#percentWith(unwritten) < limit ? 'free' : 'reserved';
   }
 
+  freeBelow(use: SpaceUse): number {
+    const { capacityBytes, freeBytes } = this.#space;
+    if (capacityBytes === 0) return Infinity;
+    return freeBytes - capacityBytes * (1 - limitPercent(use, this.#options.thresholds) / 100);
+  }
+
+  roomFor(use: SpaceUse): number {
+    const freeBytes = this.freeBelow(use);
+    const roomBytes = freeBytes / COPIES - this.#pendingBytes - this.#chargedBytes;
+    const hasWrites = this.#pendingBytes + this.#chargedBytes > 0;
+    if (hasWrites && freeBytes > 0 && roomBytes < this.#chargedBytes) this.#options.onStale();
+    return roomBytes;
+  }
+
   charge(bytes: number): void {
     this.#chargedBytes += bytes;
   }
@@ -71,8 +85,13 @@ export class SpaceLedger implements SpaceAccount {
   }
 }
 
-function limitPercent(use: SpaceUse, { fullPercent, exhaustedPercent }: DiskThresholds): number {
+function limitPercent(use: SpaceUse, thresholds: DiskThresholds): number {
+  const { crowdedPercent, fullPercent, exhaustedPercent } = thresholds;
   switch (use) {
+    case 'any-tenant':
+      return crowdedPercent;
+    case 'fair-tenant':
+      return (crowdedPercent + fullPercent) / 2;
     case 'write':
       return fullPercent;
     case 'replication':

@@ -1,7 +1,7 @@
 // Selects the store for a new replica. A candidate is up, has free space, is within its snapshot
 // limits, and lacks the shard, as does its host if there are enough hosts. Candidates are ranked by
 // the fewest replicas of the shard in the same zone, then on the same host, then by whether they
-// have memory to spare, then by the fewest replicas overall, and then by free space.
+// have space to spare, then by the fewest replicas overall, and then by free space.
 
 import { isKeyspaceShard } from '../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../lib/kernel/assert.ts';
@@ -84,7 +84,7 @@ function eligibleFor(
     hasMemory(store, shard, store.memoryBytes);
 }
 
-/** Tests a rebalancing target: it is eligible, has memory to spare, and keeps the spread. */
+/** Tests a rebalancing target: it is eligible, has space to spare, and keeps the spread. */
 export function acceptsReplica(
   { shard, from }: { readonly shard: ShardInfo; readonly from: StoreInfo },
   context: PolicyContext,
@@ -126,18 +126,26 @@ function hasEnoughHosts(cluster: ClusterInfo): boolean {
 /** Checks that a keyspace fits on the disk. It never splits, so it can fill a `roomy` store. */
 function hasRoom(store: StoreInfo, { meta, sizeBytes }: ShardInfo): boolean {
   if (!isKeyspaceShard(meta)) return true;
-  const after = { capacityBytes: store.capacityBytes, freeBytes: store.freeBytes - sizeBytes };
-  return usedPercent(after) < DEFAULT_DISK_THRESHOLDS.fullPercent;
+  return usedPercentWith(store, sizeBytes) < DEFAULT_DISK_THRESHOLDS.fullPercent;
 }
 
 function hasMemory(store: StoreInfo, { memoryBytes }: ShardInfo, usedBytes: number): boolean {
   return memoryBytes === 0 || usedBytes + memoryBytes <= store.memoryAllowanceBytes;
 }
 
-/** True if `balanceMemory` would want to move the replica, or another one, off the store again. */
+/** True if `balanceSpace` would want to move the replica, or another one, off the store again. */
 function wouldCrowd(store: StoreInfo, shard: ShardInfo, { ledger }: PolicyContext): boolean {
   const afterBytes = ledger.memoryBytes(store.id) + shard.memoryBytes;
-  return needsIndexMemory(shard) && isMemoryCrowded(store, afterBytes);
+  if (needsIndexMemory(shard) && isMemoryCrowded(store, afterBytes)) return true;
+  if (store.memoryBytes === 0 && !needsIndexMemory(shard)) return false;
+  // Data takes up to twice its size. A `roomy` store above the default has a threshold of its own.
+  const { crowdedPercent } = DEFAULT_DISK_THRESHOLDS;
+  const after = usedPercentWith(store, 2 * shard.sizeBytes);
+  return usedPercent(store) < crowdedPercent && after >= crowdedPercent;
+}
+
+function usedPercentWith({ capacityBytes, freeBytes }: StoreInfo, addedBytes: number): number {
+  return usedPercent({ capacityBytes, freeBytes: freeBytes - addedBytes });
 }
 
 /** True if the store can be a target: it is serving, up, reachable and has free space. */

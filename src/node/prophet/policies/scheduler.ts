@@ -9,14 +9,14 @@ import { LIMITS } from '../prophet-config.ts';
 import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import { balanceLeaders, balanceReplicas } from './balance.ts';
 import { balanceLoad } from './balance-load.ts';
-import { balanceMemory } from './balance-memory.ts';
+import { balanceSpace } from './balance-space.ts';
 import { DRAIN_CHAIN, FULL_DISK_CHAIN } from './evict.ts';
 import type { PolicyContext } from './policy.ts';
 import { candidates, firstPlan } from './policy.ts';
 import { REPAIR_CHAIN, repairCandidates } from './repair.ts';
 import { spreadReplicas } from './spread.ts';
 
-const BALANCERS = [spreadReplicas, balanceMemory, balanceLoad, balanceReplicas, balanceLeaders];
+const BALANCERS = [spreadReplicas, balanceSpace, balanceLoad, balanceReplicas, balanceLeaders];
 
 export function schedule(
   cluster: ClusterInfo,

@@ -62,7 +62,7 @@ export type ShardCondition =
   | 'under-replicated'
   | 'needs-repair'
   | 'needs-eviction'
-  | 'short-of-memory'
+  | 'short-of-space'
   | 'colocated'
   | 'hot';
 

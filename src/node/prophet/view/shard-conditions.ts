@@ -15,7 +15,7 @@ export const SHARD_CONDITIONS: ReadonlyMap<ShardCondition, Test> = new Map<Shard
   ['under-replicated', (cluster, shard) => !isFullyReplicated(cluster, shard)],
   ['needs-repair', needsRepair],
   ['needs-eviction', needsEviction],
-  ['short-of-memory', isShortOfMemory],
+  ['short-of-space', isShortOfSpace],
   ['colocated', isColocated],
   ['hot', (_, shard) => isHot(shard)],
 ]);
@@ -32,6 +32,11 @@ export function isMemoryCrowded(store: StoreInfo, memoryBytes = store.memoryByte
   return memoryBytes > CROWDED_PART * store.memoryAllowanceBytes;
 }
 
+/** True if the store rejects the data of its largest tenants. Only keyspaces use index memory. */
+export function isDiskRationed({ diskLevel, memoryBytes }: StoreInfo): boolean {
+  return diskLevel === 'crowded' && memoryBytes > 0;
+}
+
 /** Compares the fields of a store that the conditions read, except for its corrupt replicas. */
 export function affectsConditions(before: StoreInfo | undefined, after: StoreInfo): boolean {
   return (
@@ -39,6 +44,7 @@ export function affectsConditions(before: StoreInfo | undefined, after: StoreInf
     before.liveness !== after.liveness ||
     rejectsWrites(before.diskLevel) !== rejectsWrites(after.diskLevel) ||
     isMemoryCrowded(before) !== isMemoryCrowded(after) ||
+    isDiskRationed(before) !== isDiskRationed(after) ||
     before.zone !== after.zone ||
     before.host !== after.host
   );
@@ -66,11 +72,11 @@ export function needsIndexMemory({ meta }: ShardInfo): boolean {
   return isReserved(meta.start);
 }
 
-function isShortOfMemory({ stores }: ClusterInfo, shard: ShardInfo): boolean {
-  if (!needsIndexMemory(shard)) return false;
+function isShortOfSpace({ stores }: ClusterInfo, shard: ShardInfo): boolean {
   return shard.meta.replicas.some(({ storeId }) => {
     const store = stores.get(storeId);
-    return store !== undefined && isMemoryCrowded(store);
+    if (store === undefined) return false;
+    return isDiskRationed(store) || (isMemoryCrowded(store) && needsIndexMemory(shard));
   });
 }
 

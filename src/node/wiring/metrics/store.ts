@@ -74,7 +74,14 @@ export const STORE_METRICS: MetricTable = {
     type: 'counter',
     help: 'Writes that a leader on this node rejected before proposing them, by reason.',
     labels: {
-      reason: ['disk-full', 'disk-reserved', 'memory-full', 'memory-reserved', 'shard-too-large'],
+      reason: [
+        'disk-full',
+        'disk-reserved',
+        'disk-share',
+        'memory-full',
+        'memory-reserved',
+        'shard-too-large',
+      ],
     },
   },
   matrixkv_store_messages_refused_total: {

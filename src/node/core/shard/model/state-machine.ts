@@ -85,7 +85,9 @@ export interface StateMachine {
   readonly memoryBytes?: number;
   /** The part of `memoryBytes` that is free, but that only this machine can reuse. */
   readonly spareBytes?: number;
-  /** True while the shard holds no keyspace. The store then reserves no memory for it. */
+  /** The shard gets its own share of a store that is short of space. All others share one. */
+  readonly isOwnTenant?: boolean;
+  /** True while such a shard has no tenant. The store then reserves nothing for it. */
   readonly isVacant?: boolean;
   /** The bytes deleted since the last call. A hint for compaction, which a restart loses. */
   takeDeletedBytes?(): number;

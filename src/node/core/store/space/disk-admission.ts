@@ -7,14 +7,19 @@ import {
   rejectsWrites,
   type SpaceAccount,
 } from '../../../../lib/kernel/cluster/disk-level.ts';
-import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { StoreId } from '../../../../lib/kernel/ids.ts';
 import type { ReplicaDescriptor } from '../../shard/model/shard-meta.ts';
 import type { Replica } from '../../shard/replica.ts';
 import type { ReplicaHealth } from '../local-store.ts';
 import type { StoreContext } from '../store-context.ts';
+import { DiskShares } from './disk-shares.ts';
+import { delayError, fullError } from './rejections.ts';
+import { ShardLimits, type ShardLimitsContext } from './shard-limits.ts';
 
-export interface DiskAdmissionOptions extends Pick<StoreContext, 'clock' | 'observer' | 'storeId'> {
+export interface DiskAdmissionOptions
+  extends ShardLimitsContext,
+    Pick<StoreContext, 'clock' | 'observer' | 'enqueue'> {
   readonly space: SpaceAccount;
   /** The health of the leader's followers. */
   readonly health: (leader: Replica) => readonly ReplicaHealth[];
@@ -25,11 +30,10 @@ export interface DiskAdmissionOptions extends Pick<StoreContext, 'clock' | 'obse
  * safe because a full follower protects itself, while a stale entry could block writes needlessly.
  */
 const FULL_STORES_TTL_MS = 10_000;
-const RETRY_AFTER_MS = 1000;
-/** The retry delay while writes in flight hold the space. They reach the disk in a few turns. */
-const RESERVED_RETRY_AFTER_MS = 50;
 
 export class DiskAdmission {
+  readonly shares: DiskShares;
+  readonly limits: ShardLimits;
   readonly #options: DiskAdmissionOptions;
   #ownDisk: DiskLevel = 'roomy';
   #isOutOfSpace = false;
@@ -38,6 +42,9 @@ export class DiskAdmission {
 
   constructor(options: DiskAdmissionOptions) {
     this.#options = options;
+    this.shares = new DiskShares({ ...options, level: () => this.#ownDisk });
+    const ownLimit = (replica: Replica): number => this.shares.limitOf(replica);
+    this.limits = new ShardLimits({ ...options, field: 'diskLimit', ownLimit });
   }
 
   ownDisk(level: DiskLevel): void {
@@ -65,10 +72,18 @@ export class DiskAdmission {
     if (this.#isOutOfSpace) throw this.#exhausted(replica);
   }
 
-  /** Charges new data that has passed `checkNotFull`. Throws OVERLOADED. */
+  /** Charges new data that has passed `checkNotFull`. Throws DISK_FULL or OVERLOADED. */
   reserve(replica: Replica, bytes: number): void {
-    const { space } = this.#options;
-    if (space.check('write') !== 'free') throw this.#reserved(replica);
+    const { space, storeId } = this.#options;
+    const limit = this.limits.lowest(replica);
+    if (limit !== undefined && replica.sizeBytes + replica.unappliedBytes >= limit.bytes) {
+      // In hibernation it would not learn that a follower has room again.
+      replica.wake(0);
+      this.#options.enqueue(replica);
+      if (limit.bytes === 0) throw this.#overShare(replica, limit.storeId);
+      throw this.#delayed(replica, limit.storeId);
+    }
+    if (space.check('write') !== 'free') throw this.#delayed(replica, storeId());
     space.charge(bytes);
   }
 
@@ -81,6 +96,16 @@ export class DiskAdmission {
   /** Whether `checkNotFull` would throw. */
   isFull(replica: Replica): boolean {
     return this.#blocking(replica).length > 0;
+  }
+
+  /** True if a store that is short of space keeps the rest for smaller tenants. */
+  isOverShare(replica: Replica): boolean {
+    return this.limits.lowest(replica)?.bytes === 0;
+  }
+
+  /** True if the shard accepts no new data, for either reason. */
+  rejectsData(replica: Replica): boolean {
+    return this.isFull(replica) || this.isOverShare(replica);
   }
 
   /** The replicas whose full disks keep the shard from accepting new data. */
@@ -116,13 +141,15 @@ export class DiskAdmission {
     );
   }
 
-  /** Not DISK_FULL, because the write may fit once the data in flight is on disk. */
-  #reserved(replica: Replica): MatrixError {
+  #delayed(replica: Replica, storeId: StoreId): MatrixError {
+    return delayError(this.#options.observer, replica, { resource: 'disk', storeId });
+  }
+
+  #overShare({ shardId }: Replica, storeId: StoreId): MatrixError {
     const text =
-      `Shard ${replica.shardId} delays new data because writes in flight may fill ` +
-      `the disk of store ${this.#options.storeId()}`;
-    const error = new MatrixError('OVERLOADED', text, { retryAfterMs: RESERVED_RETRY_AFTER_MS });
-    return this.#counted(error, 'disk-reserved');
+      `Shard ${shardId} rejects new data because the disk of store ${storeId} is short of space, ` +
+      'and this tenant holds more than its share: delete keys, add stores or enlarge the volumes';
+    return fullError(this.#options.observer, 'disk-share', text);
   }
 
   #diskFull(replica: Replica, full: readonly ReplicaDescriptor[]): MatrixError {
@@ -136,13 +163,6 @@ export class DiskAdmission {
   }
 
   #rejection(text: string): MatrixError {
-    const error = new MatrixError('DISK_FULL', text, { retryAfterMs: RETRY_AFTER_MS });
-    return this.#counted(error, 'disk-full');
-  }
-
-  #counted(error: MatrixError, reason: 'disk-full' | 'disk-reserved'): MatrixError {
-    const { metrics } = this.#options.observer;
-    metrics.count('matrixkv_store_writes_refused_total', 1, { reason });
-    return error;
+    return fullError(this.#options.observer, 'disk-full', text);
   }
 }

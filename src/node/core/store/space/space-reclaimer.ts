@@ -99,6 +99,7 @@ export class SpaceReclaimer {
 
   /** Sets whether disk space is short, which lowers the compaction threshold. */
   spaceIsShort(isShort: boolean): void {
+    if (isShort === this.#isSpaceShort) return;
     this.#isSpaceShort = isShort;
     for (const [name, { range, bytes }] of this.#deleted) {
       if (bytes >= this.#worthBytes) this.#compactSoon(name, range);

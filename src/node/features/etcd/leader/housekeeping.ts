@@ -165,7 +165,7 @@ export class Housekeeping {
     const isCostly =
       isHistoryCostly({ used: machine.shareOf(charged), live: machine.shareOf(live) }) ||
       isHistoryCostly({ used: fill, live: (fill * live.indexBytes) / charged.indexBytes });
-    if (!isCostly && !disk.isFull(replica)) return;
+    if (!isCostly && !disk.rejectsData(replica)) return;
     const costly = [...this.#safePoints].filter(([, { revision }]) => revision < trimmed);
     for (const [key] of costly) this.#safePoints.delete(key);
     if (costly.length === 0) return;
@@ -176,15 +176,23 @@ export class Housekeeping {
   }
 
   /**
-   * A compacted delete stays in memory until a later revision is compacted. There may never be one,
-   * because that memory makes the leader reject puts.
+   * A compacted delete keeps its keys and values until a later revision is compacted. There may
+   * never be one, because their space makes the leader reject puts.
    */
   #retainsTooMuch(): boolean {
-    const { memory, clusterVersion } = this.#options;
     const { stored, charged } = this.#replica.machine.revisions;
-    const retainedBytes = stored.indexBytes - charged.indexBytes;
-    if (retainedBytes <= EARLY_COMPACTION.historyMin * stored.indexBytes) return false;
-    return clusterVersion() >= SLICED_VERSION && isShortOfMemory(this.#replica, memory);
+    return this.#wouldRelieve(stored, charged) && this.#options.clusterVersion() >= SLICED_VERSION;
+  }
+
+  /** Whether shrinking from one usage to the other frees much of a resource that a node lacks. */
+  #wouldRelieve(from: Usage, to: Usage): boolean {
+    const { memory, disk } = this.#options;
+    const frees = (usage: keyof Usage): boolean =>
+      from[usage] - to[usage] > EARLY_COMPACTION.historyMin * from[usage];
+    return (
+      (frees('indexBytes') && isShortOfMemory(this.#replica, memory)) ||
+      (frees('sizeBytes') && disk.rejectsData(this.#replica))
+    );
   }
 
   #compact(expired: number): Action | undefined {
@@ -195,13 +203,7 @@ export class Housekeeping {
     const share = machine.shareOf(charged);
     const { usedMin, historyMin } = EARLY_COMPACTION;
     const freesQuota = share >= usedMin && share - machine.shareOf(live) >= historyMin;
-    const frees = (usage: keyof Usage): boolean =>
-      charged[usage] - live[usage] >= historyMin * charged[usage];
-    const { memory, disk } = this.#options;
-    const isEarly =
-      freesQuota ||
-      (frees('indexBytes') && isShortOfMemory(this.#replica, memory)) ||
-      (frees('sizeBytes') && disk.isFull(this.#replica));
+    const isEarly = freesQuota || this.#wouldRelieve(charged, live);
     const isTrimmed = state.trimmed >= state.compacted;
     const early = isEarly && isTrimmed ? revisions.middleAfter(state.compacted) : 0;
     const revision = Math.max(expired, early ?? 0);

@@ -19,5 +19,6 @@ export function reachedLimits(
   if (machine.leases.size >= LEASES_MAX) limits.push('leases');
   if (memory.isFull(leader)) limits.push('memory');
   if (disk.isFull(leader)) limits.push('disk');
+  else if (disk.isOverShare(leader)) limits.push('share');
   return limits;
 }

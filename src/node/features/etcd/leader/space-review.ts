@@ -1,5 +1,5 @@
 // The keyspaces' side of the store's admission control: what happens when the memory for the
-// indexes runs short, or a disk is full.
+// indexes runs short, or a disk accepts none of their data.
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { every, type Timer } from '../../../../lib/kernel/clock.ts';
@@ -70,7 +70,7 @@ export class SpaceReview implements ShardService<KeyspaceMachine> {
     const { disk, memory, enqueue } = this.#options;
     for (const replica of this.#shards.all()) {
       if (!replica.isLeader) continue;
-      if (!isShortOfMemory(replica, memory) && !disk.isFull(replica)) continue;
+      if (!isShortOfMemory(replica, memory) && !disk.rejectsData(replica)) continue;
       // In hibernation it would neither compact nor learn that a follower has room again.
       replica.wake(0);
       enqueue(replica);

@@ -21,6 +21,18 @@ test('a keyspace leaves a store that is short of memory, if another has room', (
   assert.deepEqual(world.storesOf(1), [2, 3, 5]);
 });
 
+test('a keyspace leaves a crowded disk for one that it does not crowd, and stays there', () => {
+  const world = worldWith([1000, 1000, 1000, 1000], [10]);
+  const disk = (used: number) => ({ capacityBytes: 1000, freeBytes: 1000 - used });
+  world.sizeBytes = 100;
+  world.setStore(3, { ...disk(810), diskLevel: 'crowded' });
+  world.setStore(4, disk(710));
+  assert.deepEqual(planned(world), []);
+  world.setStore(4, disk(100));
+  world.settle();
+  assert.deepEqual(world.storesOf(1), [1, 2, 4]);
+});
+
 test('a replica leaves although it lags, because its store has rejected the snapshot', () => {
   const world = worldWith([1000, 1000, 100, 1000], [200]);
   world.pending.add(103);
