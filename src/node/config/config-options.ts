@@ -205,6 +205,11 @@ export const OPTIONS = {
     default: '24h',
     help: "interval of the consistency check, which compares each shard's replicas; 0s disables it",
   },
+  'scrub-interval': {
+    value: 'TIME',
+    default: '24h',
+    help: "interval of the pass that removes deleted and overwritten values from the node's files",
+  },
   labels: {
     value: 'KEY=VALUE,...',
     default: '',

@@ -66,6 +66,7 @@ test('parseConfig() fills in defaults, sorts the Prophet members and freezes the
     mergeAfterMs: 600_000,
     mergePercent: 75,
     hashCheckIntervalMs: 86_400_000,
+    scrubIntervalMs: 24 * 3_600_000,
     labels: {},
     valueBytesMax: 2 ** 20,
     requestsMax: 8192,

@@ -65,6 +65,7 @@ export interface Config extends SecurityConfig {
   readonly prepareAfterMs: number;
   readonly copyBytesPerSecond: number;
   readonly hashCheckIntervalMs: number;
+  readonly scrubIntervalMs: number;
   readonly splitLoad: number;
   readonly mergeAfterMs: number;
   readonly mergePercent: number;
@@ -149,6 +150,7 @@ export function parseConfig(argv: readonly string[], environment: Environment): 
     mergeAfterMs: source.duration('merge-after', { min: 0 }),
     mergePercent: source.integer('merge-percent', { min: 0, max: 90 }),
     hashCheckIntervalMs: source.duration('hash-check-interval', { min: 0 }),
+    scrubIntervalMs: source.duration('scrub-interval', { min: 1000 }),
     labels: readLabels(source),
     valueBytesMax: source.size('value-bytes-max', { min: 1, max: 8 * 2 ** 20 }),
     requestsMax: source.integer('max-requests', { min: 1, max: 1_000_000 }),

@@ -51,6 +51,7 @@ export interface NodeConfig {
   readonly copyBytesPerSecond?: number;
   /** The interval between consistency checks of each shard; 0 disables them. */
   readonly hashCheckIntervalMs: number;
+  readonly scrubIntervalMs?: number;
   /** An older version used the data directory recently, so the replicas are compared soon. */
   readonly isUpgraded?: boolean;
   readonly labels: Readonly<Record<string, string>>;

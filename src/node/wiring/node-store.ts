@@ -73,6 +73,7 @@ export class NodeStore {
       onBulkBytes: ports.onRestoredBytes,
       space: this.disk.account,
       memoryAllowanceBytes: config.indexMemoryBytes,
+      scrubIntervalMs: config.scrubIntervalMs,
       listener: options.listener,
       send: (envelope) => {
         const address = this.#addressOf(envelope.shardId, envelope.to);

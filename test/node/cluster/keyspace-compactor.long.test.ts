@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { Compare_CompareTarget, KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { isLogKey } from '../../../src/node/core/storage/keys.ts';
 import { toEtcdError } from '../../../src/node/features/etcd/etcd-error.ts';
 import { MARKERS_MAX } from '../../../src/node/features/etcd/leader/compaction-marker.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
@@ -189,4 +190,23 @@ test('a full disk compacts a keyspace before its retention has passed', async ()
   await cluster.run(30_000);
   const { sizeBytes, liveBytes } = await status();
   assert.ok(sizeBytes <= 2 * liveBytes, `${sizeBytes} bytes`);
+});
+
+test('an idle keyspace drops a deleted value after its retention', async () => {
+  const { cluster, create, put, call, status } = await startKeyspaces();
+  await create('k', { retentionMs: 60_000 });
+  const value = Buffer.from('a value that must not stay');
+  await put('a', value);
+  await call(KV.methods.deleteRange, { key: utf8('a') });
+  await cluster.run(5000);
+  const isStored = () =>
+    [...cluster.member('n1').state.records()].some(
+      (record) => !isLogKey(record.key) && Buffer.from(record.value).includes(value),
+    );
+  assert.ok(isStored());
+  for (let minutes = 0; minutes < 26 && isStored(); minutes += 1) {
+    await cluster.run(60_000);
+  }
+  assert.ok(!isStored());
+  assert.equal((await status()).sizeBytes, 0);
 });

@@ -100,6 +100,11 @@ export class LogCompactor {
     this.#schedule(Math.min(applied, ...matches, ...held));
   }
 
+  /** Schedules the applied entries up to this index for removal, even if a member lacks them. */
+  compactUpTo(index: LogIndex, held: CompactionInput['held']): void {
+    this.#schedule(Math.min(index, this.#options.raft.status().applied, ...held));
+  }
+
   /**
    * Returns true if entries were removed. The caller must then add the new truncated index and the
    * applied state to the same batch.

@@ -353,6 +353,12 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     this.#log.compactTo(windowBytes, [...this.#snapshotsSending.values()]);
   }
 
+  /** Compacts the log up to this index. Returns true if that takes a turn. */
+  compactLogTo(index: LogIndex): boolean {
+    this.#log.compactUpTo(index, [...this.#snapshotsSending.values()]);
+    return this.#log.isDue;
+  }
+
   /**
    * Stops the replica and rejects all waiters, on removal or shutdown. Writes that are already in
    * the log fail with an unknown outcome, because other replicas may still commit them.

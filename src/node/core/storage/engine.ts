@@ -90,6 +90,13 @@ export interface Engine {
   /** Frees the disk space of deleted keys in the range, unless `bytesMin` lets it skip the work. */
   compact(range: Compaction): Promise<void>;
 
+  /**
+   * Starts to remove all that was deleted or overwritten so far from the files that are not ordered
+   * by key. Once it resolves, `compact` removes it from the others. It works in paced steps, and
+   * ends early if the engine closes.
+   */
+  scrub?(): Promise<void>;
+
   /** Disk statistics for metrics and heartbeats. */
   stats(): EngineStats;
 

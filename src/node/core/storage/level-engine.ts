@@ -18,6 +18,7 @@ import type {
 import { openFailure, readFailure } from './engine-errors.ts';
 import { EngineSnapshotGuard } from './engine-snapshot-guard.ts';
 import type { SpareBytes } from './engine-snapshot-space.ts';
+import { beforeImagesRange } from './keys.ts';
 import {
   type DatabaseTuning,
   FILE_BYTES,
@@ -139,6 +140,14 @@ export class LevelEngine implements Engine {
       if (bytesMin !== undefined && (await this.#database.bytesInTables(range)) < bytesMin) return;
       await this.#database.compact(range);
     });
+  }
+
+  /**
+   * Flushes the memtable. Its table has all versions of a key, and may land on the last level,
+   * which a compaction rewrites only if the table was there before.
+   */
+  scrub(): Promise<void> {
+    return this.compact(beforeImagesRange());
   }
 
   stats(): EngineStats {

@@ -65,6 +65,7 @@ import { DiskAdmission } from './space/disk-admission.ts';
 import { checkLimits, STORE_LIMITS, type StoreLimits } from './space/limits.ts';
 import { LogBudget } from './space/log-budget.ts';
 import { MemoryAdmission } from './space/memory-admission.ts';
+import { Scrubber } from './space/scrubber.ts';
 import { SnapshotAdmission } from './space/snapshot-admission.ts';
 import { SpaceReclaimer } from './space/space-reclaimer.ts';
 import type { StoreContext } from './store-context.ts';
@@ -87,6 +88,8 @@ export interface StoreOptions {
   readonly space?: SpaceAccount;
   /** The memory that all state machines may take. If omitted, it is unlimited. */
   readonly memoryAllowanceBytes?: number | undefined;
+  /** How often deleted values are removed from the files. If omitted, only space triggers that. */
+  readonly scrubIntervalMs?: number | undefined;
   /** Reports the bytes that a bulk load has compacted from a log, which V8 can now collect. */
   readonly onBulkBytes?: ((bytes: number) => void) | undefined;
   readonly listener: StoreListener;
@@ -245,6 +248,11 @@ export class Store implements LocalStore {
     if (fencing !== undefined) this.#timers.push(fencing);
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
     this.#timers.push(this.#logs.start());
+    const { engine, scrubIntervalMs: intervalMs } = this.#options;
+    if (intervalMs !== undefined) {
+      const workers = { engine, loop: this.#loop, reclaimer: this.#reclaimer };
+      this.#timers.push(new Scrubber({ ...context, ...workers, intervalMs }).start());
+    }
     for (const service of this.#services) this.#timers.push(...(service.start?.() ?? []));
     this.#timers.push(every(clock, SAMPLE_MS, () => sampleStore(context, this.snapshots)));
     this.#timers.push(

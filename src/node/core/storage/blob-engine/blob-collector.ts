@@ -32,6 +32,8 @@ export interface Tolerance {
   readonly bytes: number;
   /** A file with at most this live fraction is collected, regardless of the total garbage. */
   readonly liveShare: number;
+  /** The files up to this number may have no garbage at all. */
+  readonly noneUpToFile?: number;
 }
 
 export interface CollectionGoal {
@@ -97,12 +99,32 @@ export class BlobCollector {
     return freed + moved + found.emptied.length === 0 ? undefined : found;
   }
 
+  /** A file up to this number that has garbage, and can be collected. */
+  dirtyUpTo(highest: number): Readonly<FileUsage> | undefined {
+    return this.#table.usages.find(
+      ({ file, bytes, liveBytes }) => file <= highest && liveBytes < bytes && this.#isFree(file),
+    );
+  }
+
+  #isFree(file: number): boolean {
+    return !this.#unlisted.has(file) && !this.#snapshots.isBlocked(file);
+  }
+
   #choose(tolerance: Tolerance): Victim | undefined {
+    const { noneUpToFile } = tolerance;
+    const usage = noneUpToFile ? this.dirtyUpTo(noneUpToFile) : this.#emptiest(tolerance);
+    if (usage === undefined) return undefined;
+    this.#table.stopAppending(usage.file);
+    return { usage, offset: 0, listKeys: [] };
+  }
+
+  /** The file with the most garbage, unless the garbage is tolerable. */
+  #emptiest(tolerance: Tolerance): Readonly<FileUsage> | undefined {
     let emptiest: Readonly<FileUsage> | undefined;
     let live = 0;
     let garbage = 0;
     for (const usage of this.#table.usages) {
-      if (this.#unlisted.has(usage.file) || this.#snapshots.isBlocked(usage.file)) continue;
+      if (!this.#isFree(usage.file)) continue;
       live += usage.liveBytes;
       garbage += usage.bytes - usage.liveBytes;
       if (emptiest === undefined || liveShare(usage) < liveShare(emptiest)) emptiest = usage;
@@ -110,8 +132,7 @@ export class BlobCollector {
     if (emptiest === undefined) return undefined;
     const tolerated = Math.max(live * tolerance.share, Math.min(live, tolerance.bytes));
     if (liveShare(emptiest) > tolerance.liveShare && garbage <= tolerated) return undefined;
-    this.#table.stopAppending(emptiest.file);
-    return { usage: emptiest, offset: 0, listKeys: [] };
+    return emptiest;
   }
 
   /** Returns the values of the next key list, or undefined if it is corrupt. */

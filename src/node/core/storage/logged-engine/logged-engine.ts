@@ -158,6 +158,16 @@ export class LoggedEngine implements Engine {
     });
   }
 
+  /** The next write starts a new segment, and the checkpoints after it release the older ones. */
+  async scrub(): Promise<void> {
+    await this.#guard.run(async () => {
+      await this.#log.retireFiles();
+      await this.#checkpointNow();
+    });
+    // Outside the guard, because only the database's `close` ends it.
+    await this.#database.scrub?.();
+  }
+
   stats(): EngineStats {
     const stats = this.#database.stats();
     const inMemory = this.#raft.bytes + this.#memtable.bytes + (this.#immutable?.bytes ?? 0);

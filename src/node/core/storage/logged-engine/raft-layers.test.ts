@@ -17,7 +17,10 @@ function going(
     layers.apply({ number: 0, inDatabase: 0, operations: [entry] }, { segment, isInState: true });
   }
   const bytesFrom = (first: number): number => (left.length - first) * fileBytes;
-  return layers.outgrown({ segmentBytes: SEGMENT_BYTES, bytesFrom }, freeBytes)?.count ?? 0;
+  return (
+    layers.outgrown({ segmentBytes: SEGMENT_BYTES, bytesFrom, isRetired: () => false }, freeBytes)
+      ?.count ?? 0
+  );
 }
 
 test('four segments are always kept, and up to sixteen if they are in use', () => {

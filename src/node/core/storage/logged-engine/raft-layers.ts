@@ -90,7 +90,7 @@ export class RaftLayers {
    * the first WAL record that is needed afterwards. The newest layer always stays.
    */
   outgrown(
-    log: Pick<SegmentLog, 'segmentBytes' | 'bytesFrom'>,
+    log: Pick<SegmentLog, 'segmentBytes' | 'bytesFrom' | 'isRetired'>,
     freeBytes: number,
   ): Outgrown | undefined {
     const { segmentBytes } = log;
@@ -100,7 +100,10 @@ export class RaftLayers {
     const count = this.#layers.findIndex(({ first, records }, at) => {
       if (at === this.#layers.length - 1) return true;
       const kept = log.bytesFrom(first) / segmentBytes;
+      // Retired segments leave in small checkpoints, because nothing waits for them.
+      const isSmall = leftBytes < segmentBytes;
       leftBytes += records.bytes;
+      if (isSmall && leftBytes <= copyBytesMax && log.isRetired(first)) return false;
       const isInUse = leftBytes > segmentBytes * LEFT_SHARE_MAX;
       return isInUse ? kept <= SEGMENTS_MAX || leftBytes > copyBytesMax : kept <= keptMin;
     });

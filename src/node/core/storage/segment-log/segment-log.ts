@@ -70,6 +70,8 @@ export class SegmentLog {
   /** Smallest first. */
   readonly #spare: LogFile[] = [];
   #highestNumber = 0;
+  /** The files up to this number take no more records, and are never reused. */
+  #retiredNumber = 0;
   /** The offset of the next record. */
   #end = 0;
   #last = 0;
@@ -127,6 +129,18 @@ export class SegmentLog {
     }
   }
 
+  /** Makes sure that `release` deletes the current files, with all old records that they hold. */
+  async retireFiles(): Promise<void> {
+    this.#retiredNumber = this.#highestNumber;
+    await this.removeSpareFiles();
+  }
+
+  /** Whether the segment whose first record is `first` is in a retired file. */
+  isRetired(first: number): boolean {
+    const segment = this.#segments.find(({ firstSequence }) => firstSequence === first);
+    return segment !== undefined && segment.number <= this.#retiredNumber;
+  }
+
   /** Deletes the spare files to free their space. */
   async removeSpareFiles(): Promise<void> {
     for (const { number } of this.#spare.splice(0)) await this.#options.files.remove(number);
@@ -151,6 +165,7 @@ export class SegmentLog {
 
   /** A file that is too large for reuse takes one record only, so that it is released soon. */
   #fits(segment: Segment, recordBytes: number): boolean {
+    if (segment.number <= this.#retiredNumber) return false;
     return this.#end + recordBytes <= segment.bytes && segment.bytes <= this.#spareBytesMax;
   }
 
@@ -160,7 +175,8 @@ export class SegmentLog {
 
   /** Keeps a file that is no longer needed for reuse, or removes it. */
   async #recycle({ number, bytes }: LogFile): Promise<void> {
-    if (bytes < this.segmentBytes || sizeOf(this.#spare) + bytes > this.#spareBytesMax) {
+    const isReusable = bytes >= this.segmentBytes && number > this.#retiredNumber;
+    if (!isReusable || sizeOf(this.#spare) + bytes > this.#spareBytesMax) {
       await this.#options.files.remove(number);
       return;
     }

@@ -22,6 +22,7 @@ export interface SpaceReviewOptions extends StoreContext {
 }
 
 const REVIEW_MS = 1000;
+const HISTORY_REVIEW_MS = 300_000;
 /** A keyspace that hovers at its limit is logged this often. */
 const LOG_EVERY_MS = 60_000;
 /** A keyspace is compacted early once it uses this fraction of its memory limit. */
@@ -49,7 +50,7 @@ export function isShortOfMemory(leader: Leader, memory: MemoryAdmission): boolea
   return memory.fillOf(leader) >= SHORT_PART;
 }
 
-/** Wakes the keyspaces that are short of space, and logs those that have no memory left. */
+/** Wakes the keyspaces that may have to compact, and logs those that have no memory left. */
 export class SpaceReview implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly #options: SpaceReviewOptions;
@@ -63,7 +64,22 @@ export class SpaceReview implements ShardService<KeyspaceMachine> {
   }
 
   start(): readonly Timer[] {
-    return [every(this.#options.clock, REVIEW_MS, () => this.#review())];
+    const { clock } = this.#options;
+    return [
+      every(clock, REVIEW_MS, () => this.#review()),
+      every(clock, HISTORY_REVIEW_MS, () => this.#reviewHistories()),
+    ];
+  }
+
+  /** An idle history does not grow, but it must expire, because it holds deleted values. */
+  #reviewHistories(): void {
+    for (const replica of this.#shards.all()) {
+      const { state, revisions } = replica.machine;
+      if (!replica.isLeader || state.retentionMs === 0) continue;
+      if (revisions.stored.sizeBytes === revisions.live.sizeBytes) continue;
+      replica.wake(0);
+      this.#options.enqueue(replica);
+    }
   }
 
   #review(): void {
