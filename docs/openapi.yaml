@@ -3337,6 +3337,12 @@ components:
           description: The ids of up to ten under-replicated shards.
           items: { $ref: '#/components/schemas/Id' }
         shardsWithoutLeader: { $ref: '#/components/schemas/Count' }
+        quotaBytes:
+          $ref: '#/components/schemas/Count'
+          description: The sum of the keyspaces' quotas. Older releases omit it.
+        capacityBytes:
+          $ref: '#/components/schemas/Count'
+          description: The data that fits in 90 % of the volumes with all its replicas, or 0 if unknown. The quotas may exceed it. Older releases omit it.
         isRepairPaused:
           type: boolean
           description: The circuit breaker pauses re-replication, because too many stores are down. Older releases omit it.

@@ -714,6 +714,13 @@ spec:
                           expiresAt: {type: string, format: date-time, description: When it expires.}
                           trustedSince: {type: string, format: date-time, description: When the operator first saw it in ca.crt.}
                           unusedSince: {type: string, format: date-time, description: When the operator first saw that no certificate depends on it.}
+                quotas:
+                  type: object
+                  description: The quotas of all keyspaces, if there are any. Overcommit is normal, and affects no condition.
+                  properties:
+                    total: {type: string, maxLength: 32, description: The sum of the quotas.}
+                    capacity: {type: string, maxLength: 32, description: The data that the stores can hold with all its replicas.}
+                    overcommitted: {type: boolean, description: Whether the sum exceeds the capacity.}
                 leavingPod:
                   type: string
                   maxLength: 253

@@ -1,7 +1,7 @@
 // Summarizes the cluster for `mkv status` and lists every reason why it is not healthy.
 
 import type { Restore } from '../../lib/api/admin/activity.ts';
-import type { Cluster, ListedStore } from '../../lib/api/admin/cluster.ts';
+import { type Cluster, type ListedStore, quotasOf } from '../../lib/api/admin/cluster.ts';
 import { describeFull, type FullKeyspace } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import { FIRST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { describeUsed, rejectsWrites } from '../../lib/kernel/cluster/disk-level.ts';
@@ -154,6 +154,11 @@ export function formatStatus(status: ClusterStatus): string {
     ['Prophet', `${members.join(', ')}; leader ${leader === '' ? 'unknown' : leader}`],
     ['Version', describeClusterVersion(cluster)],
   ];
+  const quotas = quotasOf(cluster);
+  if (quotas?.overcommitted === true) {
+    const sizes = `${quotas.total} in all, but the stores hold ${quotas.capacity}`;
+    rows.push(['Quotas', `overcommitted: ${sizes}; the largest tenants are rejected first`]);
+  }
   const restore = describeRestore(status.restore ?? {});
   if (restore !== undefined) rows.push(['Restore', restore]);
   if (security !== undefined) {

@@ -64,6 +64,7 @@ export interface ShardReport {
   readonly keys: number;
   /** The memory that each replica of the shard needs. */
   readonly memoryBytes?: number | undefined;
+  readonly quotaBytes?: number | undefined;
 }
 
 export interface LoadReport extends ShardLoad {

@@ -1,6 +1,7 @@
 // Builds the responses of the status API: the status of each store, and the cluster summary.
 
 import type { ReplicaId, ShardId } from '../../lib/kernel/ids.ts';
+import { capacityOf } from './cluster-capacity.ts';
 import { limitWarnings } from './cluster-limits.ts';
 import { corruptReplicasOn, describeCorruption } from './corrupt-replicas.ts';
 import type { Leadership } from './leadership.ts';
@@ -79,6 +80,8 @@ export function describeCluster(
     shardsWithoutLeader: shards.inCondition('leaderless').size,
     damagedReplicas: describeCorruption(cluster, isRepairPaused),
     isRepairPaused,
+    quotaBytes: leadership.heartbeats.quotaBytes,
+    capacityBytes: capacityOf(cluster),
     clusterVersion: state.clusterVersion,
     clusterVersionBlockedBy: leadership.members.upgrade.blockedBy,
     warnings: [...limitWarnings(cluster), ...leadership.memberOptions.warnings()],

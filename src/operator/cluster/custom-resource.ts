@@ -2,6 +2,7 @@
 // against the CRD in deploy/crds and fills in defaults. An object that predates a field lacks that
 // field's default, so the defaults that the operator relies on are repeated here.
 
+import type { Quotas } from '../../lib/api/admin/cluster.ts';
 import { isObject, type JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { Condition, KubeObject } from '../kube/objects.ts';
 import { count, duration, fail, MINUTE_MS, part, quantity, text } from './spec-fields.ts';
@@ -115,6 +116,7 @@ export interface ClusterStatus {
   readonly stores?: readonly StoreStatus[];
   readonly operation?: Operation;
   readonly tls?: TlsStatus;
+  readonly quotas?: Quotas;
   /** The data pod that the operator is draining, for a scale-in or to move its volume. */
   readonly leavingPod?: string;
   /** At least one PVC has an owner reference that deletes it with the cluster. */

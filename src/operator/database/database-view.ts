@@ -3,7 +3,13 @@
 
 import type { SecureContext } from 'node:tls';
 import type { NodeHealth } from '../../lib/api/admin/activity.ts';
-import type { Cluster, ListedStore, Member } from '../../lib/api/admin/cluster.ts';
+import {
+  type Cluster,
+  type ListedStore,
+  type Member,
+  type Quotas,
+  quotasOf,
+} from '../../lib/api/admin/cluster.ts';
 import { isObject, numberIn } from '../../lib/kernel/json-reader.ts';
 import type { MemberState, StoreState } from '../cluster/custom-resource.ts';
 
@@ -66,6 +72,7 @@ export interface DatabaseView
   readonly isAwaitingReports: boolean;
   /** Prophet's circuit breaker is open. False for a release that does not report it. */
   readonly isRepairPaused: boolean;
+  readonly quotas?: Quotas;
 }
 
 const STORE_STATES: Readonly<Record<string, StoreState>> = {
@@ -87,7 +94,9 @@ export function readDatabase(
   cluster: Cluster,
   stores: readonly ListedStore[],
 ): Omit<DatabaseView, 'source'> {
+  const quotas = quotasOf(cluster);
   return {
+    ...(quotas && { quotas }),
     clusterId: cluster.clusterId,
     isBootstrapped: cluster.bootstrapped,
     clusterVersion: cluster.clusterVersion,

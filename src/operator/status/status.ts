@@ -48,6 +48,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
   const { name, namespace = 'default', generation = 0 } = cluster.metadata;
   const version = runningVersion(world);
   const clusterVersion = clusterVersionOf(world);
+  const quotas = quotasOf(world);
   const operation = operationOf(world, planned.move);
   const leaving = leavingPod(world, planned.move);
   // `status.tls` makes the operator look for TLS objects, so it stays until they are deleted.
@@ -70,6 +71,7 @@ export function statusOf(world: World, planned: Planned): ClusterStatus {
     },
     data: componentStatus(world, 'data'),
     stores: storeStatuses(world),
+    ...(quotas && { quotas }),
     ...(operation === undefined ? {} : { operation }),
     ...(leaving === undefined ? {} : { leavingPod: leaving }),
     ...(tls && { tls: tlsStatusOf({ ...world, tls }) }),
@@ -93,6 +95,12 @@ function clusterVersionOf(world: World): number | undefined {
   const database = trustedDatabaseOf(world);
   if (database === undefined) return world.cluster.status?.clusterVersion;
   return database.clusterVersion ?? FIRST_CLUSTER_VERSION;
+}
+
+function quotasOf(world: World): ClusterStatus['quotas'] {
+  const database = trustedDatabaseOf(world);
+  const isKnown = database !== undefined && !database.isAwaitingReports;
+  return isKnown ? database.quotas : world.cluster.status?.quotas;
 }
 
 function memberStatuses(world: World): readonly MemberStatus[] {

@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { findProblems, formatStatus } from '../../../src/cli/commands/cluster-status.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { isLogKey } from '../../../src/node/core/storage/keys.ts';
+import { readDatabase } from '../../../src/operator/database/database-view.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 const MIB = 2 ** 20;
@@ -96,4 +98,24 @@ test('only the history of the large tenant is compacted early', async () => {
   assert.ok((await status('big')).compactedRevision > 0);
   await put('a', '1', { keyspace: 'big' });
   await assertUnharmed();
+});
+
+test('the cluster says when its quotas exceed what it can hold, and stays healthy', async () => {
+  const { cluster, create, admin } = await startKeyspaces();
+  const report = async () => {
+    await cluster.run(5000);
+    const [view, stores] = [await cluster.view('n1'), await cluster.stores('n1')];
+    assert.deepEqual([...findProblems(view, stores), ...view.warnings], []);
+    const text = formatStatus({ cluster: view, stores, problems: [] });
+    return { quotas: readDatabase(view, stores).quotas, isShown: text.includes('overcommitted') };
+  };
+  const capacity = '360 MiB';
+  await create('a', { quotaBytes: 200 * MIB });
+  const fits = { quotas: { total: '200 MiB', capacity, overcommitted: false }, isShown: false };
+  assert.deepEqual(await report(), fits);
+  await create('b', { quotaBytes: 200 * MIB });
+  const quotas = { total: '400 MiB', capacity, overcommitted: true };
+  assert.deepEqual(await report(), { quotas, isShown: true });
+  await admin((keyspaces, limit) => keyspaces.delete('b', limit));
+  assert.deepEqual(await report(), fits);
 });

@@ -4,6 +4,7 @@ import type { DiskLevel } from '../../kernel/cluster/disk-level.ts';
 import { booleanIn, numberIn, numbersIn, stringIn, stringsIn } from '../../kernel/json-reader.ts';
 import type { Complete, JsonOf } from '../../kernel/json-shape.ts';
 import { listOf, objectOf, oneOf, optional } from '../../kernel/json-shape.ts';
+import { formatSize } from '../../kernel/quantity.ts';
 import { KEYSPACE_OWNER } from './keyspace-owner.ts';
 
 /** A Prophet member. Older releases omit `id` and `state`, and list only the founders (voters). */
@@ -45,6 +46,9 @@ export const CLUSTER = {
   damagedReplicas: optional(listOf(CORRUPT)),
   /** The circuit breaker pauses re-replication. */
   isRepairPaused: optional(booleanIn),
+  /** The sum of the keyspaces' quotas, and the data that the stores can hold; 0 if unknown. */
+  quotaBytes: optional(numberIn),
+  capacityBytes: optional(numberIn),
   clusterVersion: optional(numberIn),
   /** Why the cluster version is lower than the leader's release allows; empty if it is not. */
   clusterVersionBlockedBy: optional(stringIn),
@@ -52,6 +56,19 @@ export const CLUSTER = {
   warnings: optional(stringsIn),
 };
 export type Cluster = JsonOf<typeof CLUSTER>;
+
+/** The quotas of a cluster, if it has any. Overcommit is normal, and says nothing about health. */
+export function quotasOf({ quotaBytes = 0, capacityBytes = 0 }: Cluster): Quotas | undefined {
+  if (quotaBytes === 0 || capacityBytes === 0) return undefined;
+  const [total, capacity] = [formatSize(quotaBytes), formatSize(capacityBytes)];
+  return { total, capacity, overcommitted: quotaBytes > capacityBytes };
+}
+
+export interface Quotas {
+  readonly total: string;
+  readonly capacity: string;
+  readonly overcommitted: boolean;
+}
 
 /** An item of `GET /v1/stores`. Only older releases omit the optional fields. */
 export const STORE = {

@@ -24,6 +24,7 @@ export function describeShard(replica: Replica, options: DescribeOptions): Local
     sizeBytes: replica.sizeBytes,
     keys: replica.machine.counters?.keys ?? 0,
     memoryBytes: replica.machine.memoryBytes,
+    quotaBytes: replica.machine.quotaBytes,
     health: replica.isLeader ? healthOf(replica, options) : [],
   };
 }

@@ -23,6 +23,7 @@ export interface LocalShard extends LocalRoute {
   readonly sizeBytes: number;
   readonly keys: number;
   readonly memoryBytes?: number | undefined;
+  readonly quotaBytes?: number | undefined;
   /** The health of the followers. Empty unless this replica is the leader. */
   readonly health: readonly ReplicaHealth[];
 }

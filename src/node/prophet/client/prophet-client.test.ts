@@ -50,6 +50,8 @@ const CLUSTER: protocol.ClusterResponse = {
   clusterVersion: 2,
   clusterVersionBlockedBy: '',
   isRepairPaused: false,
+  quotaBytes: 0,
+  capacityBytes: 0,
   warnings: ['many shards'],
   membership: {
     revision: 3,
@@ -82,6 +84,7 @@ const REPORT: protocol.ShardReport = {
   term: 8,
   leaderReplicaId: 41,
   memoryBytes: 2 ** 32,
+  quotaBytes: 2 ** 33,
   health: [{ replicaId: 42, downSeconds: 12, isPending: true }],
   sizeBytes: 77,
   keys: 3,

@@ -65,6 +65,7 @@ export class ShardReports {
     // A hibernating shard is the same object on every call.
     if (reported === undefined || reported === shard) return reported === undefined;
     const isSame = reported.term === shard.term && sameEpoch(reported.meta.epoch, shard.meta.epoch);
+    if (shard.quotaBytes !== reported.quotaBytes) return true;
     const grownBytes = (shard.memoryBytes ?? 0) - (reported.memoryBytes ?? 0);
     return !isSame || grownBytes >= MEMORY_STEP_BYTES || hasUnhealthyReplica(reported);
   }
@@ -93,5 +94,6 @@ function reportOf(shard: LocalShard): ShardReport {
     sizeBytes: shard.sizeBytes,
     keys: shard.keys,
     ...(shard.memoryBytes !== undefined && { memoryBytes: shard.memoryBytes }),
+    ...(shard.quotaBytes !== undefined && { quotaBytes: shard.quotaBytes }),
   };
 }

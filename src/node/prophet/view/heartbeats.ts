@@ -45,6 +45,7 @@ export interface ShardStatus {
   readonly sizeBytes: number;
   readonly keys: number;
   readonly memoryBytes: number;
+  readonly quotaBytes: number;
 }
 
 export interface HeartbeatsOptions {
@@ -78,6 +79,8 @@ export const NO_STATS: StoreStats = {
 
 export class Heartbeats {
   readonly loads: ShardLoads;
+  /** The sum over `#statuses`. */
+  quotaBytes = 0;
   readonly #options: HeartbeatsOptions;
   readonly #contactAt = new Map<StoreId, number>();
   readonly #stats = new Map<StoreId, StoreStats>();
@@ -156,6 +159,7 @@ export class Heartbeats {
       sizeBytes: report.sizeBytes,
       keys: report.keys,
       memoryBytes: report.memoryBytes ?? 0,
+      quotaBytes: report.quotaBytes ?? 0,
     });
     return true;
   }
@@ -170,6 +174,7 @@ export class Heartbeats {
   /** Treats a merged shard as unknown, even while it is still persisted. */
   forget(shardId: ShardId): void {
     this.#led.move(shardId, { from: this.#statuses.get(shardId)?.leader?.storeId, to: undefined });
+    this.quotaBytes -= this.#statuses.get(shardId)?.quotaBytes ?? 0;
     this.#statuses.delete(shardId);
     this.#unpersisted.delete(shardId);
     this.#contradictions.end(shardId);
@@ -186,6 +191,7 @@ export class Heartbeats {
     const { id } = status.meta;
     const from = this.#statuses.get(id)?.leader?.storeId;
     this.#led.move(id, { from, to: status.leader?.storeId });
+    this.quotaBytes += status.quotaBytes - (this.#statuses.get(id)?.quotaBytes ?? 0);
     this.#statuses.set(id, status);
     this.#options.onStatusChanged(id);
   }
@@ -325,6 +331,7 @@ function repeats(report: ShardReport, known: ShardStatus): boolean {
     known.sizeBytes === report.sizeBytes &&
     known.keys === report.keys &&
     known.memoryBytes === (report.memoryBytes ?? 0) &&
+    known.quotaBytes === (report.quotaBytes ?? 0) &&
     known.health.size === report.health.length &&
     report.health.every((health) => isSameHealth(health, known.health.get(health.replicaId)))
   );

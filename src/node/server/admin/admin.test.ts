@@ -89,6 +89,8 @@ class TestAdmin {
         clusterVersionBlockedBy: '',
         warnings: [],
         isRepairPaused: false,
+        quotaBytes: 0,
+        capacityBytes: 0,
       }),
       safety: async () => {
         return { canRestart: true, canForget: false, blockers: ['it is needed'], warnings: [] };

@@ -68,6 +68,8 @@ export const CLUSTER: ClusterView = {
   clusterVersion: 2,
   clusterVersionBlockedBy: '',
   isRepairPaused: false,
+  quotaBytes: 0,
+  capacityBytes: 0,
   warnings: [],
 };
 

@@ -77,6 +77,8 @@ export interface StateMachine {
   leaderState?(term: Term): Uint8Array | undefined;
   /** The size of the user's data. */
   readonly counters?: { readonly sizeBytes: number; readonly keys: number };
+  /** The size to which the data may grow. It is only reported: the machine enforces it. */
+  readonly quotaBytes?: number;
   readonly unflushedBytes?: number;
   /**
    * The memory that grows with the state, such as an index. It may differ between replicas, so no
