@@ -136,14 +136,6 @@ describe('full disks', { timeout: 300_000, skip }, () => {
         return status === 200 ? '' : body;
       });
       assert.equal((await etcd('small', 'range', { key: 'YQ==', revision })).status, 200);
-      console.log(
-        nodes
-          .output(0)
-          .split('\n')
-          .filter((l) => /Disk/.test(l))
-          .map((l) => l.slice(0, 200))
-          .join('\n'),
-      ); // DEBUG
     });
   }
 

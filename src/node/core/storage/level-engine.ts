@@ -19,6 +19,7 @@ import { openFailure, readFailure } from './engine-errors.ts';
 import { EngineSnapshotGuard } from './engine-snapshot-guard.ts';
 import type { SpareBytes } from './engine-snapshot-space.ts';
 import { beforeImagesRange } from './keys.ts';
+import { compactionPieces } from './level-db/compaction-pieces.ts';
 import {
   type DatabaseTuning,
   FILE_BYTES,
@@ -46,6 +47,9 @@ const BEFORE_IMAGE_BYTES = 16 * MEBIBYTE;
 const MEMTABLES_PER_VOLUME = 256;
 /** It also rewrites up to 25 overlapping files: 2.5 % of a small volume. */
 const FILES_PER_VOLUME = 1024;
+/** A manual compaction rewrites about this many tables at once, and fewer if space is short. */
+const PIECE_FILES = 32;
+const PIECE_FILES_SHORT = 8;
 /** LevelDB's `kL0_SlowdownWritesTrigger` and `kL0_StopWritesTrigger`. */
 const LEVEL0_SLOWDOWN_FILES = 8;
 const LEVEL0_STOP_FILES = 12;
@@ -71,9 +75,10 @@ export class LevelEngine implements Engine {
   readonly #directory: string;
   readonly #guard: CloseGuard;
   readonly #metrics: Metrics;
+  readonly #fileBytes: number;
 
   private constructor(
-    { directory, observer }: OpenOptions,
+    { directory, observer, tuning }: LevelEngineOptions,
     database: LevelDatabase,
     snapshots: LevelSnapshots,
   ) {
@@ -81,6 +86,7 @@ export class LevelEngine implements Engine {
     this.#snapshots = snapshots;
     this.#directory = directory;
     this.#metrics = observer.metrics;
+    this.#fileBytes = tuning?.fileBytes ?? FILE_BYTES;
     this.#guard = new CloseGuard(directory);
   }
 
@@ -138,7 +144,9 @@ export class LevelEngine implements Engine {
     return this.#guard.run(async () => {
       const { bytesMin } = range;
       if (bytesMin !== undefined && (await this.#database.bytesInTables(range)) < bytesMin) return;
-      await this.#database.compact(range);
+      const files = range.isSpaceShort === true ? PIECE_FILES_SHORT : PIECE_FILES;
+      for await (const piece of compactionPieces(this.#database, range, files * this.#fileBytes))
+        await this.#database.compact(piece);
     });
   }
 
