@@ -68,7 +68,7 @@ for (const supportedVersion of [POLICY_FENCE_VERSION - 1, POLICY_FENCE_VERSION])
   test(`a delete removes the keyspace's permissions at cluster version ${supportedVersion}`, async () => {
     const world = await start({ config: { supportedVersion } });
     await world.create('k');
-    const tokens = [await world.addUser('only', K), await world.addUser('both', K, OTHER)];
+    const [only, both] = [await world.addUser('only', K), await world.addUser('both', K, OTHER)];
     await world.change({ type: 'grant-permissions', role: { name: 'team', permissions: [K] } });
     await world.remove('k');
     await world.create('k');
@@ -76,10 +76,12 @@ for (const supportedVersion of [POLICY_FENCE_VERSION - 1, POLICY_FENCE_VERSION])
       { name: 'both', permissions: [OTHER] },
       { name: 'team', permissions: [] },
     ]);
-    for (const token of tokens)
-      for (const node of ['n1', 'n2', 'n3', 'n4'])
-        assert.throws(() => world.open(token, node), { code: 'PERMISSION_DENIED' });
-    await world.put('key', 'value', world.open(await world.addUser('next', K), 'n1'));
+    // The next tenant gets a user of the same name.
+    await world.put('key', 'value', world.open(await world.addUser('only', K), 'n1'));
+    for (const node of ['n1', 'n2', 'n3', 'n4']) {
+      assert.throws(() => world.open(only, node), { code: 'UNAUTHENTICATED' });
+      assert.throws(() => world.open(both, node), { code: 'PERMISSION_DENIED' });
+    }
     assert.equal((await world.status()).auth, undefined);
   });
 }
@@ -103,7 +105,7 @@ test('a node with an outdated policy does not serve the next keyspace of a name'
   const leader = (await cluster.view('n4')).prophet.leader;
   const nodes = ['n1', 'n2', 'n3', 'n4'].filter((name) => name !== leader);
   await world.create('k');
-  const token = await world.addUser('old', K);
+  const token = await world.addUser('old', K, OTHER);
   for (const node of nodes) await world.put('key', 'old', world.open(token, node));
   for (const node of nodes) stale.add(node);
   await world.admin((keyspaces, limit) => keyspaces.delete('k', limit), leader);

@@ -25,7 +25,7 @@ export async function restoredPolicy(job: Job): Promise<Policy> {
   const bases = basesOf(backups.filter((backup) => mayBeSameCluster(backup, summary)));
   for (const one of later.filter((one) => isRecreated(one, { bases, after: summary.takenAt }))) {
     const { name } = one.keyspace;
-    const changes = keyspaceRevocationOf(policy, name);
+    const changes = keyspaceRevocationOf(policy, name).flat();
     for (const change of changes) policy = applyChange(policy, { change, wallMs: 0 });
     if (changes.length === 0) continue;
     const remedy = `\`mkv user add USER --keyspace ${name}\``;

@@ -13,10 +13,11 @@ export async function revokePermissions(
   policy: PolicyService,
   { keyspace, ...context }: PolicyContext & { readonly keyspace: string },
 ): Promise<boolean> {
-  const changes = keyspaceRevocationOf(await policy.read(context), keyspace);
-  for (const batch of batchesOf(changes, BATCH, () => 0))
+  const steps = keyspaceRevocationOf(await policy.read(context), keyspace);
+  const batches = steps.flatMap((changes) => [...batchesOf(changes, BATCH, () => 0)]);
+  for (const batch of batches)
     await Promise.all(batch.map((change) => policy.change(change, context).catch(ignoreRevoked)));
-  return changes.length > 0;
+  return steps.flat().length > 0;
 }
 
 function ignoreRevoked(error: unknown): void {
