@@ -7,11 +7,9 @@ import type { Dial } from '../../../src/client/ports.ts';
 import type { Store } from '../../../src/lib/api/admin/cluster.ts';
 import type { DiskLevel } from '../../../src/lib/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
-import { NO_ID } from '../../../src/lib/kernel/ids.ts';
 import { NOOP_OBSERVER, type Observer } from '../../../src/lib/kernel/observer.ts';
 import { fork, SeededRandom } from '../../../src/lib/kernel/random.ts';
-import { lossRecord } from '../../../src/node/core/storage/loss-record.ts';
-import { MemoryEngine, MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
+import { MemoryState } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
 import { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
 import type { Wire } from '../../../src/node/core/transport/wire-port.ts';
@@ -57,8 +55,6 @@ export interface NodeClusterOptions {
   readonly observer?: Observer;
   /** Wraps the wire between each node and the network. */
   readonly wireOf?: (wire: Wire, name: string) => Wire;
-  /** A node that starts with only a record that its disk lost synced writes. */
-  readonly forgetful?: string;
   /** Clusters with the same seed have the same instance id. */
   readonly seed?: number;
   /** Overrides the usual settings at each start of a node. */
@@ -252,10 +248,6 @@ export class NodeCluster {
     const clock = new SimulatedClock({ scheduler: this.scheduler });
     const random = fork(this.#random);
     const observer = this.#options.observer ?? NOOP_OBSERVER;
-    if (name === this.#options.forgetful) {
-      const loss = lossRecord({ reason: 'the log was cut', before: NO_ID });
-      await new MemoryEngine({ state }).write([loss]);
-    }
     const disk = new FaultyDisk({
       state,
       clock,
