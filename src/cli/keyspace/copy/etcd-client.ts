@@ -294,7 +294,7 @@ export class EtcdClient implements Server, Disposable {
     return this.#run(method, (call) => this.#channel.call(method, { ...call, service, request }));
   }
 
-  /** Logs in again wherever etcd's Go client does (retry_interceptor.go, `shouldRefreshToken`). */
+  /** Logs in again wherever etcd's Go client does (`shouldRefreshToken`). */
   async #run<Result>(
     method: { readonly name: string },
     work: (call: Pick<UnaryCall<never>, 'headers' | 'timeoutMs'>) => Promise<Result>,
