@@ -34,6 +34,8 @@ export interface KeyspaceSweeperOptions
   extends Pick<KeyspaceControllerOptions, 'kube' | 'database' | 'events' | 'readCluster'> {
   readonly observer: Observer;
   readonly locks: ResourceLocks;
+  /** The namespaces that the operator watches, or none for all. */
+  readonly namespaces: readonly string[];
   /** Reads from the cache. */
   readonly resourcesOf: (cluster: ObjectKey) => readonly MatrixKVKeyspace[];
 }
@@ -196,11 +198,16 @@ export class KeyspaceSweeper {
     cluster: MatrixKVCluster,
     keyspace: string,
   ): Promise<MatrixKVKeyspace | undefined> {
+    const { kube, namespaces } = this.#options;
     const key = resourceKeyOf(cluster.metadata.namespace, keyspace);
-    const resource = await this.#options.kube.get(KINDS.keyspace, key).catch((error: unknown) => {
-      // With `watchNamespaces`, the operator's Role is deleted with the tenant's namespace.
+    const { namespace = '' } = key;
+    const isTenant = namespace !== cluster.metadata.namespace;
+    if (isTenant && findAllowed(cluster, namespace) === undefined) return undefined;
+    const resource = await kube.get(KINDS.keyspace, key).catch((error: unknown) => {
+      // The operator's Role for a namespace of `watchNamespaces` is deleted with that namespace.
+      // Any other denial says nothing about the resource, whose control plane may be running.
       const isForbidden = error instanceof KubeError && error.status === 403;
-      if (isForbidden && key.namespace !== cluster.metadata.namespace) return undefined;
+      if (isForbidden && isTenant && namespaces.includes(namespace)) return undefined;
       throw error;
     });
     return resource && isServed(resource, cluster) ? resource : undefined;

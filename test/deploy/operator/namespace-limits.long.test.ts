@@ -55,6 +55,7 @@ const sweeper = new KeyspaceSweeper({
   observer: NOOP_OBSERVER,
   events: { record: () => {} },
   locks: new ResourceLocks(),
+  namespaces: ['kv', 'a', 'w'],
   readCluster: async () => cluster,
   resourcesOf: () => [],
 });
@@ -93,6 +94,22 @@ test('a lowered cap applies to a keyspace whose resource is stuck or deleted', a
   paths.length = 0;
   await check([{ name: 'a', maxQuota: '2Mi' }]);
   assert.deepEqual(paths, ['/v1/auth/users']);
+});
+
+test('a denied read releases a keyspace only in a watched or removed namespace', async () => {
+  const tenants = ['1ns-u-shop', '1ns-w-shop'].map(tenantOf);
+  for (const tenant of tenants) {
+    await grantUser(tenant, tenant.user);
+    await createKeyspace(tenant, { owner: { uid: 'uid', firstUid: 'uid', released: false } });
+  }
+  fake.fault({ on: /namespaces\/[uw]\//, times: Infinity, outcome: { status: 403 } });
+  const releasedUnder = async (...names: readonly string[]) => {
+    await check(names.map((name) => ({ name })));
+    const stored = await Promise.all(tenants.map(readStored));
+    return stored.map(({ keyspace }) => keyspace?.owner?.released);
+  };
+  assert.deepEqual(await releasedUnder('u', 'w'), [false, true]);
+  assert.deepEqual(await releasedUnder('w'), [true, true]);
 });
 
 test('a full access policy does not prevent a revocation', async () => {
