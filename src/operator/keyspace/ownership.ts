@@ -30,15 +30,15 @@ export function claimOf(world: KeyspaceWorld, stored: Existing): Claim {
     decisionOn(cluster.cluster, 'adopt', name) === resource.metadata.uid ||
     (adoptsExisting(resource) && !isCrossNamespace(resource));
   if (!isAllowed) return 'foreign';
-  const isMigrated = ownerOf(name, stored) === undefined && stored.keyspace.source !== '';
+  const isMigrated = ownerOf(name, stored) === undefined && isCopy(stored.keyspace);
   return isMigrated || isRestoredOwner(resource, stored) ? 'adoption' : 'takeover';
 }
 
 /** A keyspace without a record had an owner if the operator's users or its name say so. */
 export function ownerOf(name: string, { keyspace, users }: Existing): KeyspaceOwner | undefined {
   if (keyspace.owner !== undefined) return keyspace.owner;
-  const isCopy = keyspace.source !== '' && !isRestoreSource(keyspace.source);
-  if (users.length === 0 && (isCopy || crossNamespaceKeyOf(name) === undefined)) return undefined;
+  const isTenantName = crossNamespaceKeyOf(name) !== undefined && !isCopy(keyspace);
+  if (users.length === 0 && !isTenantName) return undefined;
   const [uid = UNKNOWN_UID] = users.flatMap((user) => uidOfUser(user.name) ?? []);
   return { uid, firstUid: uid, released: !users.some(({ hasRole }) => hasRole) };
 }
@@ -97,9 +97,12 @@ function isOwn(world: KeyspaceWorld, stored: Existing): boolean {
   if (hasAccess(world, stored)) return true;
   if (isCrossNamespace(resource)) return false;
   if (resource.metadata.annotations?.[STORED_IN] !== undefined) return true;
-  // An administrator has copied or restored it for this resource, or it has nothing to leak.
-  const isEmpty = keyspace.keys === 0 && !keyspace.auth?.users;
-  return users.length === 0 && (keyspace.source !== '' || isEmpty);
+  // Even a copy may have had an owner, because cluster versions below 18 record none.
+  return users.length === 0 && keyspace.keys === 0 && !keyspace.auth?.users;
+}
+
+function isCopy({ source }: Existing['keyspace']): boolean {
+  return source !== '' && !isRestoreSource(source);
 }
 
 /** A tool such as Velero restores a resource with a new uid, and with its annotations. */

@@ -130,9 +130,11 @@ test('a resource gets an existing keyspace only as its owner, or with consent', 
     [used, {}, 'foreign foreign takeover'],
     [used, { annotations: mark }, 'own foreign takeover'],
     [used, { user: 'uid-1' }, 'own own own'],
-    [copied, {}, 'own foreign adoption'],
+    [copied, {}, 'foreign foreign adoption'],
+    [copied, { spec: adopting }, 'adoption foreign adoption'],
     [copied, { user: 'uid-0' }, 'foreign foreign takeover'],
-    [restored, {}, 'own foreign takeover'],
+    [restored, {}, 'foreign foreign takeover'],
+    [restored, { spec: adopting }, 'takeover foreign takeover'],
   ];
   const cluster = atVersion(withTls(), OWNER_VERSION);
   const consenting = (uid: string): KeyspaceWorld => {

@@ -109,7 +109,7 @@ spec:
                 adoptExisting:
                   type: boolean
                   description: >-
-                    Adopts a keyspace that has the data of an earlier resource, and erases its etcd passwords and client authorities.
+                    Adopts a keyspace that already has data. Unless it was migrated, this erases its etcd passwords and client authorities.
                     It has no effect in a cluster of another namespace, whose administrator decides.
             status:
               type: object
