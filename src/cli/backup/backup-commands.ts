@@ -16,6 +16,7 @@ import {
 } from './storage-options.ts';
 
 const OWNER = 'name the schedule, which prunes only its own backups (env: MKV_SCHEDULE)';
+const FIRST_OWNER = 'save the keyspace only if its first owner had this uid';
 
 export function addBackupCommands(program: Command, context: CommandContext): void {
   const backup = program
@@ -25,6 +26,7 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
   addLocation(backup.command('create'))
     .description('back up a running cluster at one consistent moment, or some of its keyspaces')
     .addOption(keyspacesOption('back up only this keyspace').conflicts(['perShard', 'pauseMax']))
+    .option('--first-owner <uid>', FIRST_OWNER)
     .addOption(
       keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
     )
@@ -47,11 +49,12 @@ export function addBackupCommands(program: Command, context: CommandContext): vo
   addLocation(backup.command('follow'), '[location]')
     .description('save the changes of keyspaces continuously, for a restore to any moment')
     .addOption(keyspacesOption('follow only this keyspace'))
+    .option('--first-owner <uid>', FIRST_OWNER)
     .addOption(
       new Option(
         '--targets <file>',
         'follow into the several locations of this JSON file',
-      ).conflicts(['keyspace', 'keyFile', 's3Endpoint']),
+      ).conflicts(['keyspace', 'firstOwner', 'keyFile', 's3Endpoint']),
     )
     .addOption(
       keyFileOption('encrypt with the key in this file; without it, nothing can be restored'),
@@ -166,8 +169,8 @@ keyspace, and without --keyspace also monitor.
 With --targets, one process gives keyspaces their own locations, keys and retention. A target that
 fails is retried and stops no other, and a changed key or credentials file applies by itself:
   {"targets": [{"name": "a", "location": "s3://bucket-a", "keyspaces": ["tenant-a"]}]}
-A target may have keyFile, keep, fullEvery, rate and schedule, and s3 with endpoint, region, caBundle
-and credentialsDirectory, which holds the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+A target may have keyFile, keep, fullEvery, rate, schedule and firstOwner, and s3 with endpoint,
+region, caBundle and credentialsDirectory, with the files AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
 With allowMissing, a keyspace that does not exist has no lag, and only /coverage reports it.
 
 Examples:

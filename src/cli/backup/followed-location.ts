@@ -9,6 +9,7 @@ import {
 import { CliError } from '../exit-codes.ts';
 import type { Target } from '../http/endpoints.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
+import { withFirstOwner } from './first-owner.ts';
 import { httpChangeService } from './http-changes.ts';
 
 /** Bounds the response of /coverage, in which every keyspace may have a problem. */
@@ -48,13 +49,15 @@ export class FollowedLocation {
 
   async follow(
     options: Omit<FollowOptions, 'keyspaces' | 'changes'>,
-    { allowMissing = false }: Pick<FollowTarget, 'allowMissing'> = {},
+    { allowMissing = false, firstOwner }: Pick<FollowTarget, 'allowMissing' | 'firstOwner'>,
   ): Promise<void> {
     const { clock } = options;
     this.#allowsMissing = allowMissing;
     this.#backup = new ContinuousBackup({
       ...options,
-      keyspaces: this.#observed(httpKeyspaceService(this.#cluster, clock)),
+      keyspaces: this.#observed(
+        withFirstOwner(httpKeyspaceService(this.#cluster, clock), firstOwner),
+      ),
       changes: httpChangeService(this.#cluster, clock),
     });
     try {

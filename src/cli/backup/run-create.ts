@@ -13,6 +13,7 @@ import { type CommandContext, endpointsOf, printJson } from '../command-context.
 import { CliError } from '../exit-codes.ts';
 import type { Target } from '../http/endpoints.ts';
 import { httpKeyspaceService } from '../keyspace/http-keyspaces.ts';
+import { checkFirstOwner, withFirstOwner } from './first-owner.ts';
 import { httpChangeService } from './http-changes.ts';
 import { httpSnapshotService } from './http-snapshots.ts';
 import { withResultFile } from './result-file.ts';
@@ -31,6 +32,7 @@ interface CreateOptions extends StorageOptions {
   readonly full?: boolean;
   readonly keep?: number;
   readonly schedule?: string;
+  readonly firstOwner?: string;
   readonly resultFile?: string;
 }
 
@@ -40,6 +42,7 @@ export async function runCreate(options: CreateOptions, context: CommandContext)
   const { terminal } = context;
   const { keep } = options;
   const { backup } = await withResultFile(options.resultFile, async () => {
+    checkFirstOwner(options);
     const schedule = scheduleOf(options, context) ?? defaultScheduleOf(keep) ?? UNSCHEDULED;
     const target = await endpointsOf(options, context);
     const invocation = { options, context, label: 'Backing up', creates: true };
@@ -79,7 +82,7 @@ async function create(
 ): Promise<Created> {
   const shared = {
     ...session,
-    keyspaces: httpKeyspaceService(target, session.clock),
+    keyspaces: withFirstOwner(httpKeyspaceService(target, session.clock), options.firstOwner),
     changes: httpChangeService(target, session.clock),
     isFull: options.full === true,
     bytesPerSecondMax: options.rate,

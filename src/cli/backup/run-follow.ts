@@ -8,6 +8,7 @@ import type { HostPort } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, endpointsOf } from '../command-context.ts';
 import { usageError } from '../exit-codes.ts';
 import { interruptibly } from '../interrupts.ts';
+import { checkFirstOwner } from './first-owner.ts';
 import { serveMetrics } from './follow-metrics.ts';
 import { followTarget } from './follow-target.ts';
 import { FollowedLocation } from './followed-location.ts';
@@ -23,6 +24,7 @@ interface FollowOptions extends Omit<StorageOptions, 'location'> {
   readonly fullEvery: number;
   readonly keep?: number;
   readonly schedule?: string;
+  readonly firstOwner?: string;
   /** Bytes per second. */
   readonly rate: number;
   readonly metricsListen?: HostPort;
@@ -48,6 +50,7 @@ export async function runFollow(options: FollowOptions, context: CommandContext)
 
 async function followLocation(location: string, run: Run): Promise<void> {
   const { options, context, log } = run;
+  checkFirstOwner(options);
   const only = options.keyspace?.map((name) => checkKeyspaceName(name));
   const followed = new FollowedLocation('', await endpointsOf(options, context));
   context.terminal.neverBlock();
@@ -55,7 +58,10 @@ async function followLocation(location: string, run: Run): Promise<void> {
   await withStorage(invocation, async (session) => {
     const { metricsListen: address } = options;
     using _metrics = address && (await serveMetrics(address, () => [followed.coverage]));
-    await followed.follow({ ...session, ...settingsOf(run), only, onProgress: noticesTo(log) });
+    await followed.follow(
+      { ...session, ...settingsOf(run), only, onProgress: noticesTo(log) },
+      options,
+    );
   });
 }
 

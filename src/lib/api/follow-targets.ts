@@ -28,6 +28,7 @@ export const TARGET = {
   name: stringIn,
   location: stringIn,
   keyspaces: stringsIn,
+  firstOwner: optional(stringIn),
   /** A keyspace that does not exist has no lag, because the reader of /coverage judges it. */
   allowMissing: optional(booleanIn),
   keyFile: optional(stringIn),

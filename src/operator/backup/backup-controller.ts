@@ -17,6 +17,7 @@ import { planContinuous } from './plan-continuous.ts';
 import { planRestore } from './plan-restore.ts';
 import { rejectionOf } from './rejection.ts';
 import { isContinuous, isPooled, type Resource } from './resources.ts';
+import { tieOf } from './saved-tenant.ts';
 import { withVerification } from './verification/plan-verification.ts';
 
 export interface BackupControllerOptions extends Sources {
@@ -59,6 +60,11 @@ export async function reconcileResource(
   let planned: BackupPlan;
   try {
     world = { ...world, ...(await observeResource(resource, options)) };
+    const annotations = tieOf(resource, world.keyspaceResource);
+    if (annotations !== undefined) {
+      const tied = await applyPatch(kube, { object: resource, metadata: { annotations } });
+      world = { ...world, resource: tied };
+    }
     planned = plan(world);
     const conflictOf = (live: KubeObject): string =>
       isWorkloadOf(live, resource) ? '' : `${live.kind} ${live.metadata.name} is foreign`;
@@ -75,7 +81,7 @@ export async function reconcileResource(
   } catch (error) {
     planned = plan({ ...world, obstacle: rejectionOf(error) });
   }
-  await writeStatus(resource, { ...options, status: planned.status });
+  await writeStatus(world.resource, { ...options, status: planned.status });
   return planned;
 }
 
@@ -84,9 +90,9 @@ function planAnyBackup(world: BackupWorld): BackupPlan {
   return withVerification(plan(world), world);
 }
 
-async function applyPatch(kube: KubeClient, { object, ...patch }: ObjectPatch): Promise<void> {
+function applyPatch(kube: KubeClient, { object, ...patch }: ObjectPatch): Promise<KubeObject> {
   const metadata = { ...patch.metadata, resourceVersion: object.metadata.resourceVersion };
-  await kube.patch(kindOf(object), keyOf(object), { ...patch, metadata });
+  return kube.patch(kindOf(object), keyOf(object), { ...patch, metadata });
 }
 
 async function writeStatus(

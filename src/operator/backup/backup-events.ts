@@ -25,6 +25,7 @@ const TYPES: ReadonlyMap<string, EventInput['type']> = new Map([
   ['ClusterNotFound', 'Warning'],
   ['ClusterVersionTooLow', 'Warning'],
   ['KeyspaceNotFound', 'Warning'],
+  ['KeyspaceReplaced', 'Warning'],
   ['RestoredEarlier', 'Warning'],
   ['Expired', 'Warning'],
   ['InvalidSpec', 'Warning'],

@@ -7,7 +7,7 @@ import { LABELS } from '../cluster/names.ts';
 import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import { Admissions } from '../execute/admissions.ts';
 import type { BackedUp } from '../keyspace/backed-up.ts';
-import type { MatrixKVKeyspace } from '../keyspace/resource.ts';
+import { firstOwnerOf, type MatrixKVKeyspace } from '../keyspace/resource.ts';
 import { KINDS, type Kind, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -70,7 +70,8 @@ export class BackupOperator {
       const hasNewSpec =
         change === 'gone' ||
         backup.metadata.uid !== previous?.metadata.uid ||
-        backup.metadata.generation !== previous?.metadata.generation;
+        backup.metadata.generation !== previous?.metadata.generation ||
+        firstOwnerOf(backup) !== (previous && firstOwnerOf(previous));
       this.#add(KINDS.backup, keyOf(backup));
       if (hasNewSpec) this.#addNeighbors(backup);
       this.#options.onChange(clusterKeyOf(backup), keyspaceNameOf(backup));

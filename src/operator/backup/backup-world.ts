@@ -19,6 +19,7 @@ import {
   type MatrixKVBackup,
   type Resource,
 } from './resources.ts';
+import { describeFormerTenant } from './saved-tenant.ts';
 
 export interface BackupWorld<R extends Resource = Resource> {
   readonly resource: R;
@@ -30,6 +31,8 @@ export interface BackupWorld<R extends Resource = Resource> {
   readonly pods: readonly Pod[];
   /** For the backup of one keyspace of this namespace: its MatrixKVKeyspace in the cluster. */
   readonly tenant?: KubeObject | undefined;
+  /** For the backup of one keyspace of any namespace: its MatrixKVKeyspace, if it is readable. */
+  readonly keyspaceResource?: KubeObject | undefined;
   /** For a continuous backup with TLS: a hash of the certificates that its pod mounts. */
   readonly certificatesHash?: string | undefined;
   /** For the restore of a keyspace: the record that it has already run. */
@@ -158,8 +161,9 @@ export function isOrphaned(
 }
 
 function describeTenant(world: BackupWorld): Finding | undefined {
-  const { resource, tenant } = world;
+  const { resource, tenant, keyspaceResource } = world;
   const [name, cluster] = [tenantNameOf(resource), clusterNameOf(resource)];
-  if (name === undefined || tenant !== undefined || isOrphaned(world)) return undefined;
+  if (name === undefined || tenant !== undefined || isOrphaned(world))
+    return describeFormerTenant(resource, keyspaceResource);
   return no('KeyspaceNotFound', `MatrixKVCluster ${cluster} has no MatrixKVKeyspace ${name}`);
 }

@@ -4,11 +4,11 @@
 
 import type { Clock } from '../../lib/kernel/clock.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { clusterNameOf, text } from '../cluster/spec-fields.ts';
+import { clusterKeyOf, clusterNameOf, text } from '../cluster/spec-fields.ts';
 import { TLS_KEYS, trustName } from '../cluster/tls-names.ts';
 import type { Fetch } from '../database/database-client.ts';
 import { KINDS, type Kind, type KubeClient } from '../kube/kube-client.ts';
-import { keyOf, parseKey } from '../kube/object-key.ts';
+import { formatKey, parseKey } from '../kube/object-key.ts';
 import type { ConfigMap, KubeObject, Secret } from '../kube/objects.ts';
 import { hashOf } from '../objects/hash.ts';
 import { type BackupWorld, isOrphaned, isTenantOf } from './backup-world.ts';
@@ -57,6 +57,7 @@ type Observed = Pick<
   | 'pods'
   | 'accountPullSecrets'
   | 'tenant'
+  | 'keyspaceResource'
   | 'certificatesHash'
   | 'receipt'
   | 'report'
@@ -101,22 +102,33 @@ export async function observeResource(resource: Resource, options: Sources): Pro
     ? await askPod({ resource, ...observed }, options)
     : options.reports.get(resource);
   const isMissing = report !== undefined && isKeyspaceMissing(report);
+  const found = namesNamespace(resource) ? await readOtherKeyspace(resource, kube) : keyspace;
+  const isReadable = typeof found !== 'string';
   return {
     ...observed,
     report,
-    lacksKeyspaceResource: isMissing && (await lacksKeyspaceResource(resource, kube)),
+    keyspaceResource: isReadable && found && isInCluster(found, resource) ? found : undefined,
+    // A keyspace whose resource the operator may not read may be lost.
+    lacksKeyspaceResource:
+      isMissing &&
+      isReadable &&
+      (found === undefined || found.metadata.deletionTimestamp !== undefined),
     siblings: cached(KINDS.backup).filter(isSibling),
     verification: await observeVerification(resource, { kube, cached, now: clock.wallNow() }),
   };
 }
 
-/** False if the operator may not read the namespace, because the keyspace may then be lost. */
-async function lacksKeyspaceResource(backup: Resource, kube: KubeClient): Promise<boolean> {
-  const name = text(backup.spec ?? {}, 'keyspace') ?? '';
-  const key = namesNamespace(backup) ? parseKey(name) : { ...keyOf(backup), name };
-  const keyspace = await kube.get(KINDS.keyspace, key).catch(rejectionOf);
-  if (typeof keyspace === 'string') return false;
-  return keyspace === undefined || keyspace.metadata.deletionTimestamp !== undefined;
+/** The MatrixKVKeyspace NAMESPACE/NAME, or why the API server has rejected the read. */
+function readOtherKeyspace(
+  backup: Resource,
+  kube: KubeClient,
+): Promise<KubeObject | string | undefined> {
+  const key = parseKey(text(backup.spec ?? {}, 'keyspace') ?? '');
+  return kube.get(KINDS.keyspace, key).catch(rejectionOf);
+}
+
+function isInCluster(keyspace: KubeObject, backup: Resource): boolean {
+  return formatKey(clusterKeyOf(keyspace)) === formatKey(clusterKeyOf(backup));
 }
 
 async function askPod(

@@ -4,6 +4,7 @@ import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { LABELS, MANAGER } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
 import { part } from '../cluster/spec-fields.ts';
+import { firstOwnerOf } from '../keyspace/resource.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { Job, KubeObject } from '../kube/objects.ts';
 import { hashOf } from '../objects/hash.ts';
@@ -124,6 +125,7 @@ function backupPod(input: BackupInput, spec: SharedBackupSpec): Omit<MkvPodInput
     ...option('keep', mayPrune ? spec.keep : undefined),
     ...option('rate', spec.rate),
     ...option('keyspace', spec.keyspace),
+    ...option('first-owner', spec.keyspace && firstOwnerOf(resource)),
   ];
   const schedule = resource.metadata.name;
   return { ...input, spec, options, labels: labelsOf(resource), schedule, isReadOnly: false };

@@ -56,6 +56,7 @@ import {
   authorityUserOf,
   deletesData,
   FINALIZER,
+  FIRST_OWNER,
   isObjectOf,
   type MatrixKVKeyspace,
   newUserOf,
@@ -253,7 +254,10 @@ async function execute(
         finalizers: [...(context.resource.metadata.finalizers ?? []), FINALIZER],
       });
     case 'mark-stored': {
-      const annotations = { [STORED_IN]: context.resource.metadata.uid };
+      const annotations = {
+        [STORED_IN]: context.resource.metadata.uid,
+        [FIRST_OWNER]: action.firstUid ?? null,
+      };
       return patchMetadata(context, { annotations });
     }
     case 'create':

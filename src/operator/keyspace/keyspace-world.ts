@@ -64,7 +64,8 @@ export type KeyspaceAction =
   /** Creates a client authority, lets the keyspace trust it, and then writes its Secret. */
   | { readonly type: 'create-authority' }
   | { readonly type: 'trust'; readonly pem: string }
-  | { readonly type: 'annotate-cluster' | 'add-finalizer' | 'mark-stored' | 'withdraw-adoption' }
+  | { readonly type: 'annotate-cluster' | 'add-finalizer' | 'withdraw-adoption' }
+  | { readonly type: 'mark-stored'; readonly firstUid: string | undefined }
   | {
       readonly type: 'create' | 'configure';
       readonly settings: Partial<KeyspaceSettings> & Pick<KeyspaceCreation, 'owner'>;

@@ -32,6 +32,7 @@ import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-sec
 import {
   deletesData,
   FINALIZER,
+  firstOwnerOf,
   hasClientAuthority,
   isAuthorityUser,
   isObjectOf,
@@ -119,9 +120,8 @@ function planStored(world: KeyspaceWorld, stored: Stored): KeyspacePlan {
     ...planFinalizer(world),
     ...planOwner(world, existing),
     ...planUsers(world, stored),
+    ...planMark(world, keyspace),
   ];
-  if (resource.metadata.annotations?.[STORED_IN] !== resource.metadata.uid)
-    actions.push({ type: 'mark-stored' });
   if (decisionOn(cluster.cluster, 'adopt', storedNameOf(resource)) !== undefined)
     actions.push({ type: 'withdraw-adoption' });
   const settings = cappedSettingsOf(world, keyspace);
@@ -140,7 +140,7 @@ function planCreation(world: KeyspaceWorld, stored: Stored): KeyspacePlan {
   const owner = recordsOwners(world.cluster) && { owner: { uid, firstUid: uid, released: false } };
   const settings = { ...cappedSettingsOf(world, undefined), ...owner };
   const access = [...planFinalizer(world), ...planUsers(world, stored)];
-  return { actions: [...access, { type: 'create', settings }, { type: 'mark-stored' }] };
+  return { actions: [...access, { type: 'create', settings }, ...planMark(world, undefined)] };
 }
 
 /** Without TLS or data to delete, the sweeper does all that a deletion needs. */
@@ -157,6 +157,16 @@ function planOwner(world: KeyspaceWorld, existing: Existing): readonly KeyspaceA
   const owner = { uid, firstUid: recorded?.firstUid ?? uid, released: false };
   const revokeLogins = claimOf(world, existing) === 'takeover';
   return [{ type: 'adopt', changes: { owner, revokeLogins } }];
+}
+
+function planMark(
+  { resource, cluster }: KeyspaceWorld,
+  keyspace: Stored['keyspace'],
+): readonly KeyspaceAction[] {
+  const { uid, annotations } = resource.metadata;
+  const firstUid = keyspace?.owner?.firstUid ?? (recordsOwners(cluster) ? uid : undefined);
+  const isMarked = annotations?.[STORED_IN] === uid && firstOwnerOf(resource) === firstUid;
+  return isMarked ? [] : [{ type: 'mark-stored', firstUid }];
 }
 
 function planUsers(world: KeyspaceWorld, { users }: Stored): readonly KeyspaceAction[] {

@@ -33,6 +33,9 @@ export const FINALIZER = 'matrixkv.io/revoke-access';
  */
 export const STORED_IN = 'matrixkv.io/stored-in';
 
+/** Holds the `firstUid` of the keyspace that a MatrixKVKeyspace owns, or a MatrixKVBackup saves. */
+export const FIRST_OWNER = 'matrixkv.io/first-owner';
+
 /** The label selector that matches the objects of all keyspaces. */
 export const ALL_KEYSPACES = `${LABELS.name}=${KEYSPACE_APPLICATION}`;
 
@@ -60,6 +63,10 @@ export function adoptsExisting({ spec = {} }: MatrixKVKeyspace): boolean {
 
 export function deletesData({ spec = {} }: MatrixKVKeyspace): boolean {
   return spec['reclaimPolicy'] === 'Delete';
+}
+
+export function firstOwnerOf({ metadata }: Named): string | undefined {
+  return metadata.annotations?.[FIRST_OWNER] || undefined;
 }
 
 export function labelsOf({ metadata }: Named): Readonly<Record<string, string>> {

@@ -65,6 +65,36 @@ test('each target has its own location and key, and a broken one stops no other'
   await untilOutput(restarted, /plain: Following keyspace a/);
 });
 
+test('the backup of a tenant does not save the next tenant with its name', async (t) => {
+  const [node, directory] = await Promise.all([MkvNode.start(), makeDirectory()]);
+  t.after(() => Promise.all([node.close(), removeDirectory(directory)]));
+  const moveIn = async (uid: string): Promise<void> => {
+    const body = JSON.stringify({ name: 'a', owner: { uid, firstUid: uid, released: false } });
+    const request = { method: 'POST', body, headers: { 'content-type': 'application/json' } };
+    await eventually('a exists', async () => (await fetch(`${node.url}/v1/keyspaces`, request)).ok);
+    await node.ok(['set', uid, 'value', '--keyspace=a']);
+  };
+  await moveIn('first');
+  const [location, file] = [join(directory, 'location'), join(directory, 'targets')];
+  const target = { name: 'a', location, keyspaces: ['a'], firstOwner: 'first' };
+  await writeFile(file, JSON.stringify({ targets: [target] }));
+  const follower = node.spawn(['backup', 'follow', '--targets', file]);
+  t.after(() => follower.signal('SIGKILL'));
+  await untilOutput(follower, /Created backup/);
+  follower.signal('SIGSTOP');
+  await node.ok(['keyspace', 'delete', 'a', '--yes']);
+  await moveIn('second');
+  follower.signal('SIGCONT');
+  await untilOutput(follower, /is not the one whose first owner was first/);
+  follower.signal('SIGTERM');
+  await follower.ended;
+  const create = ['backup', 'create', location, '--keyspace=a', '--first-owner=first'];
+  assert.match((await node.mkv(create)).notes, /is not the one whose first owner was first/);
+  await node.ok(['restore', location, '--keyspace=a', '--as=saved']);
+  assert.equal((await node.mkv(['get', 'first', '--keyspace=saved'])).code, 0);
+  assert.equal((await node.mkv(['get', 'second', '--keyspace=saved'])).code, 1);
+});
+
 test('the result of a scheduled backup says how far back the schedule reaches', async (t) => {
   const [node, directory] = await Promise.all([MkvNode.start(), makeDirectory()]);
   t.after(() => Promise.all([node.close(), removeDirectory(directory)]));

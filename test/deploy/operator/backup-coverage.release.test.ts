@@ -120,6 +120,53 @@ test('a backup outlives its MatrixKVKeyspace, and then its keyspace, without a l
   assert.ok(status?.restorable);
 });
 
+test('a backup stays with its tenant when another one gets the name', {
+  skip: kube.skip,
+}, async (t) => {
+  const { s, team } = await start(t);
+  const moveIn = async (): Promise<string | undefined> => {
+    const spec = { cluster: 'kv/demo', reclaimPolicy: 'Delete' };
+    const { metadata } = await team.create(KINDS.keyspace, 'a', { spec });
+    await untilReason(team, {
+      kind: KINDS.keyspace,
+      name: 'a',
+      type: 'Ready',
+      reason: 'Available',
+    });
+    return metadata.uid;
+  };
+  const owners = async (): Promise<unknown> => {
+    const workloads = JSON.stringify([await s.list(KINDS.cronJob), await s.list(KINDS.deployment)]);
+    return Array.from(workloads.matchAll(/first-?owner\W+([\w-]{36})/gi), ([, uid]) => uid);
+  };
+  const annotate = async (annotations: JsonObject): Promise<void> => {
+    for (const name of ['nightly', 'always'])
+      await s.patch(KINDS.backup, name, { metadata: { annotations } });
+  };
+  const first = await moveIn();
+  const destination = { persistentVolumeClaim: { claimName: 'backups' } };
+  const spec = { cluster: 'demo', keyspace: 'team/a', destination };
+  await s.create(KINDS.backup, 'nightly', { spec: { ...spec, schedule: '0 0 1 1 *' } });
+  await s.create(KINDS.backup, 'always', { spec: { ...spec, continuous: {} } });
+  await s.untilEqual(owners, [first, first]);
+
+  await team.delete(KINDS.keyspace, 'a');
+  await team.untilEqual(() => team.names(KINDS.keyspace), []);
+  const second = await moveIn();
+  await annotate({ poll: 'now' });
+  for (const name of ['nightly', 'always'])
+    await untilReason(s, { kind: KINDS.backup, name, type: 'Ready', reason: 'KeyspaceReplaced' });
+  await untilReason(team, {
+    kind: KINDS.keyspace,
+    name: 'a',
+    type: 'BackedUp',
+    reason: 'NoBackup',
+  });
+  assert.deepEqual(await owners(), [first, first]);
+  await annotate({ 'matrixkv.io/first-owner': null });
+  await s.untilEqual(owners, [second, second]);
+});
+
 async function start(t: TestContext): Promise<Bench & { readonly team: Scenario }> {
   const definitions = [KINDS.backup, KINDS.restore, KINDS.keyspace].map(async ({ plural }) =>
     parse(await readFile(join(import.meta.dirname, `../../../deploy/crds/${plural}.yaml`), 'utf8')),

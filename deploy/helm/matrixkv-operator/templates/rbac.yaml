@@ -26,14 +26,15 @@
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch, delete]
+# The operator patches a backup only to record its tenant in an annotation.
 - apiGroups: [matrixkv.io]
   resources: [matrixkvbackups]
-  verbs: [get, list, watch]
+  verbs: [get, list, watch, patch]
 # The operator patches a restore only to record its result in an annotation.
 - apiGroups: [matrixkv.io]
   resources: [matrixkvrestores]
   verbs: [get, list, watch, patch]
-# The operator patches a keyspace only for its finalizer and one annotation.
+# The operator patches a keyspace only for its finalizer and its annotations.
 - apiGroups: [matrixkv.io]
   resources: [matrixkvkeyspaces]
   verbs: [get, list, watch, patch]

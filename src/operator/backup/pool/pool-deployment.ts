@@ -8,6 +8,7 @@ import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
 import { LABELS } from '../../cluster/names.ts';
 import { clusterNameOf } from '../../cluster/spec-fields.ts';
 import { TLS_KEYS } from '../../cluster/tls-names.ts';
+import { firstOwnerOf } from '../../keyspace/resource.ts';
 import { KINDS } from '../../kube/kube-client.ts';
 import type { KubeObject } from '../../kube/objects.ts';
 import { hashOf } from '../../objects/hash.ts';
@@ -103,6 +104,7 @@ function targetOf(backup: MatrixKVBackup): FollowTarget {
     name: targetNameOf(backup),
     location: locationArgument(location),
     keyspaces: [must(keyspace, 'A member of a pool has a keyspace')],
+    firstOwner: firstOwnerOf(backup),
     // Only the operator can tell a deleted keyspace from a lost one.
     allowMissing: true,
     keyFile: encryptionKey && `${directory}/key`,

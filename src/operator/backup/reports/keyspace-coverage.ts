@@ -17,6 +17,7 @@ import {
   verifyEveryMsOf,
   windowMsOf,
 } from '../resources.ts';
+import { isOfFormerTenant } from '../saved-tenant.ts';
 import type { Report } from './read-report.ts';
 import { isBehind } from './saved-state.ts';
 
@@ -54,7 +55,8 @@ export function keyspaceCoverageOf(input: CoverageInput): BackedUp | undefined {
   const name = storedNameOf(input.keyspace);
   const all: BackedUp[] = [];
   for (const backup of input.backups) {
-    if ((keyspaceNameOf(backup) ?? name) !== name) continue;
+    if ((keyspaceNameOf(backup) ?? name) !== name || isOfFormerTenant(backup, input.keyspace))
+      continue;
     const coverage = (isContinuous(backup) ? ofFollower : ofSchedule)(backup, input);
     if (coverage === undefined) return undefined;
     all.push(isDamaged(backup, name) ? { finding: DAMAGED } : coverage);
