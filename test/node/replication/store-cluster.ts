@@ -41,6 +41,7 @@ export interface ClusterOptions {
   readonly limits?: Partial<LogLimits>;
   /** If omitted, the disks are unlimited. */
   readonly spaceOf?: (storeId: number) => SpaceAccount;
+  readonly scrubIntervalMs?: number;
 }
 
 type WithoutEpoch<Change> = Change extends ConfChange ? Omit<Change, 'epoch'> : never;
@@ -72,6 +73,7 @@ export class StoreCluster {
   readonly #limits: Partial<LogLimits>;
   readonly #spaceOf: ClusterOptions['spaceOf'];
   readonly #kindOf: ClusterOptions['kindOf'];
+  readonly #scrubIntervalMs: number | undefined;
   readonly #states = new Map<number, MemoryState>();
   readonly #random: SeededRandom;
   readonly #capacity: number;
@@ -84,6 +86,7 @@ export class StoreCluster {
     this.#limits = options.limits ?? {};
     this.#spaceOf = options.spaceOf;
     this.#kindOf = options.kindOf;
+    this.#scrubIntervalMs = options.scrubIntervalMs;
     this.lines = new SnapshotLines((storeId) => this.#running(storeId));
   }
 
@@ -108,6 +111,7 @@ export class StoreCluster {
       capacityBytes: this.#capacity,
       limits: this.#limits,
       kindOf: this.#kindOf,
+      scrubIntervalMs: this.#scrubIntervalMs,
       ...(this.#spaceOf && { space: this.#spaceOf(storeId) }),
       listener: {
         onShardChanged: () => {},

@@ -405,3 +405,48 @@ test('any failed background write is reported to the owner without a further wri
     assert.match(disk.failures[0] ?? '', /must stop: .*Power is lost/, `After ${writes} writes`);
   }
 });
+
+test('a write does not continue the file that a scrub has begun, which is mostly live', async () => {
+  const disk = new Disk();
+  const engine = await disk.open();
+  for (let number = 0; number < 20; number += 1) await engine.write([put(number)]);
+  await engine.write([{ type: 'delete', key: keyOf(19) }]);
+  await engine.collected();
+  const steps = engine.scrub();
+  await steps.next();
+  const before = bytesIn(disk.contents);
+  await engine.write([put(20)]);
+  await engine.write([{ type: 'delete', key: identKey() }]);
+  await engine.collected();
+  assert.equal(bytesIn(disk.contents) - before, put(20).value.length);
+  // The collector may choose that file by itself.
+  await engine.write(deleteEvery(2, 20));
+  await compact(engine, true);
+  for await (const _ of steps) assert.deepEqual(engine.get(keyOf(1)), put(1).value);
+  assert.ok(!disk.contents.has(1));
+  for (let number = 1; number < 19; number += 2)
+    assert.deepEqual(engine.get(keyOf(number)), put(number).value);
+});
+
+test('scrubs that run beside writes and snapshots change no value', async () => {
+  for (let seed = 1; seed <= 10; seed += 1) {
+    const disk = new Disk(seed);
+    const [engine, model] = [await disk.open(), new MemoryEngine({ state: new MemoryState() })];
+    const data = { ...ALL, start: keyOf(0), end: dataKey(utf8('l')) };
+    let steps = engine.scrub();
+    for (let round = 0; round < 20; round += 1) {
+      const [snapshot, expected] = [engine.snapshot([data]), await model.scan(data)];
+      for (let count = 0; count < 10; count += 1) {
+        const operations = draw(disk.random, 200);
+        const [step] = await Promise.all([steps.next(), engine.write(operations)]);
+        await model.write(operations);
+        if (step.done) steps = engine.scrub();
+      }
+      assert.deepEqual(await engine.scan({ ...data, snapshot }), expected);
+      await snapshot.close();
+    }
+    await engine.close();
+    assert.deepEqual(await (await disk.open()).scan(data), await model.scan(data));
+    assert.deepEqual([disk.failures, disk.losses], [[], []]);
+  }
+});

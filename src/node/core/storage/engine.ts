@@ -91,11 +91,10 @@ export interface Engine {
   compact(range: Compaction): Promise<void>;
 
   /**
-   * Starts to remove all that was deleted or overwritten so far from the files that are not ordered
-   * by key. Once it resolves, `compact` removes it from the others. It works in paced steps, and
-   * ends early if the engine closes.
+   * Removes all that was deleted or overwritten so far from the files. It yields after each small
+   * step, so that the caller sets the pace, and may stop.
    */
-  scrub?(): Promise<void>;
+  scrub?(): AsyncIterable<void>;
 
   /** Disk statistics for metrics and heartbeats. */
   stats(): EngineStats;

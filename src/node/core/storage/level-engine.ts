@@ -2,7 +2,7 @@
 // implemented on top of it (ADR 0036).
 
 import { assert } from '../../../lib/kernel/assert.ts';
-import type { KeyRange } from '../../../lib/kernel/bytes.ts';
+import { EMPTY, type KeyRange } from '../../../lib/kernel/bytes.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import type { Metrics } from '../../../lib/kernel/observer.ts';
 import { CloseGuard } from './close-guard.ts';
@@ -47,9 +47,10 @@ const BEFORE_IMAGE_BYTES = 16 * MEBIBYTE;
 const MEMTABLES_PER_VOLUME = 256;
 /** It also rewrites up to 25 overlapping files: 2.5 % of a small volume. */
 const FILES_PER_VOLUME = 1024;
-/** A manual compaction rewrites about this many tables at once, and fewer if space is short. */
+/** A manual compaction rewrites about this many tables at once. */
 const PIECE_FILES = 32;
-const PIECE_FILES_SHORT = 8;
+/** The same if space is short, and for a scrub, which pauses between pieces. */
+const PIECE_FILES_SMALL = 8;
 /** LevelDB's `kL0_SlowdownWritesTrigger` and `kL0_StopWritesTrigger`. */
 const LEVEL0_SLOWDOWN_FILES = 8;
 const LEVEL0_STOP_FILES = 12;
@@ -144,18 +145,24 @@ export class LevelEngine implements Engine {
     return this.#guard.run(async () => {
       const { bytesMin } = range;
       if (bytesMin !== undefined && (await this.#database.bytesInTables(range)) < bytesMin) return;
-      const files = range.isSpaceShort === true ? PIECE_FILES_SHORT : PIECE_FILES;
+      const files = range.isSpaceShort === true ? PIECE_FILES_SMALL : PIECE_FILES;
       for await (const piece of compactionPieces(this.#database, range, files * this.#fileBytes))
         await this.#database.compact(piece);
     });
   }
 
-  /**
-   * Flushes the memtable. Its table has all versions of a key, and may land on the last level,
-   * which a compaction rewrites only if the table was there before.
-   */
-  scrub(): Promise<void> {
-    return this.compact(beforeImagesRange());
+  async *scrub(): AsyncGenerator<void> {
+    // Flushes the memtable. Its table has all versions of a key, and may land on the last level,
+    // which a compaction rewrites only if the table was there before.
+    await this.compact(beforeImagesRange());
+    const all = { start: EMPTY, end: EMPTY };
+    const pieces = compactionPieces(this.#database, all, PIECE_FILES_SMALL * this.#fileBytes);
+    const step = async (): Promise<boolean> => {
+      const piece = await pieces.next();
+      if (!piece.done) await this.#database.compact(piece.value);
+      return !piece.done;
+    };
+    while (await this.#guard.run(step)) yield;
   }
 
   stats(): EngineStats {

@@ -248,9 +248,9 @@ export class Store implements LocalStore {
     if (fencing !== undefined) this.#timers.push(fencing);
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
     this.#timers.push(this.#logs.start());
-    const { engine, scrubIntervalMs: intervalMs } = this.#options;
+    const { engine, space = UNLIMITED, scrubIntervalMs: intervalMs } = this.#options;
     if (intervalMs !== undefined) {
-      const workers = { engine, loop: this.#loop, reclaimer: this.#reclaimer };
+      const workers = { engine, space, loop: this.#loop };
       this.#timers.push(new Scrubber({ ...context, ...workers, intervalMs }).start());
     }
     for (const service of this.#services) this.#timers.push(...(service.start?.() ?? []));

@@ -32,8 +32,6 @@ export interface Tolerance {
   readonly bytes: number;
   /** A file with at most this live fraction is collected, regardless of the total garbage. */
   readonly liveShare: number;
-  /** The files up to this number may have no garbage at all. */
-  readonly noneUpToFile?: number;
 }
 
 export interface CollectionGoal {
@@ -41,6 +39,14 @@ export interface CollectionGoal {
   readonly bytes: number;
   readonly tolerance: Tolerance;
 }
+
+export interface ScrubGoal extends Pick<CollectionGoal, 'bytes'> {
+  /** The files up to this number may have no garbage at all. */
+  readonly highestFile: number;
+}
+
+/** Writes wait for the steps that free space, so those must not continue a scrub's file. */
+type Purpose = 'space' | 'scrub';
 
 interface Victim {
   readonly usage: Readonly<FileUsage>;
@@ -61,7 +67,8 @@ export class BlobCollector {
   readonly #snapshots: BlobCollectorOptions['snapshots'];
   /** Files with a corrupt key list. They are kept, because their live values are unknown. */
   readonly #unlisted = new Set<number>();
-  #victim: Victim | undefined;
+  /** Both may be the same. */
+  readonly #victims = new Map<Purpose, Victim>();
 
   constructor({ database, clock, table, snapshots }: BlobCollectorOptions) {
     this.#clock = clock;
@@ -71,13 +78,25 @@ export class BlobCollector {
   }
 
   /** Returns undefined if there is nothing to do. Write the result before the next step. */
-  async step({ bytes, tolerance }: CollectionGoal): Promise<Collection | undefined> {
+  step({ bytes, tolerance }: CollectionGoal): Promise<Collection | undefined> {
+    return this.#step(bytes, () => this.#victimFor('space', () => this.#emptiest(tolerance)));
+  }
+
+  /** Like `step`, but tolerates no garbage. */
+  scrubStep({ bytes, highestFile }: ScrubGoal): Promise<Collection | undefined> {
+    const isDirty = (usage: Readonly<FileUsage>): boolean =>
+      usage.file <= highestFile && usage.liveBytes < usage.bytes && this.#isFree(usage.file);
+    return this.#step(bytes, () =>
+      this.#victimFor('scrub', () => this.#table.usages.find(isDirty)),
+    );
+  }
+
+  async #step(bytes: number, next: () => Victim | undefined): Promise<Collection | undefined> {
     const found: Collection = { live: [], emptied: [] };
     let freed = 0;
     let moved = 0;
     while (freed < bytes && moved < Math.min(bytes * MOVED_TIMES_MAX, MOVED_BYTES_MAX)) {
-      this.#victim ??= this.#choose(tolerance);
-      const victim = this.#victim;
+      const victim = next();
       if (victim === undefined) break;
       await yieldToEventLoop(this.#clock);
       const values = this.#nextValues(victim);
@@ -86,7 +105,7 @@ export class BlobCollector {
       moved += bytesOf(live);
       this.#snapshots.beforeMove(live);
       if (values === undefined || this.#snapshots.isBlocked(victim.usage.file)) {
-        this.#victim = undefined;
+        this.#leave(victim);
         continue;
       }
       freed += bytesOf(values) - bytesOf(live);
@@ -94,28 +113,27 @@ export class BlobCollector {
       if (victim.offset < victim.usage.bytes) continue;
       this.#table.drop(victim.usage.file);
       found.emptied.push(victim);
-      this.#victim = undefined;
+      this.#leave(victim);
     }
     return freed + moved + found.emptied.length === 0 ? undefined : found;
   }
 
-  /** A file up to this number that has garbage, and can be collected. */
-  dirtyUpTo(highest: number): Readonly<FileUsage> | undefined {
-    return this.#table.usages.find(
-      ({ file, bytes, liveBytes }) => file <= highest && liveBytes < bytes && this.#isFree(file),
-    );
+  #victimFor(purpose: Purpose, choose: () => Victim['usage'] | undefined): Victim | undefined {
+    const usage = this.#victims.get(purpose)?.usage ?? choose();
+    if (usage === undefined) return undefined;
+    this.#table.stopAppending(usage.file);
+    const begun = [...this.#victims.values()].find((one) => one.usage.file === usage.file);
+    const victim = begun ?? { usage, offset: 0, listKeys: [] };
+    this.#victims.set(purpose, victim);
+    return victim;
+  }
+
+  #leave(victim: Victim): void {
+    for (const [purpose, one] of this.#victims) if (one === victim) this.#victims.delete(purpose);
   }
 
   #isFree(file: number): boolean {
     return !this.#unlisted.has(file) && !this.#snapshots.isBlocked(file);
-  }
-
-  #choose(tolerance: Tolerance): Victim | undefined {
-    const { noneUpToFile } = tolerance;
-    const usage = noneUpToFile ? this.dirtyUpTo(noneUpToFile) : this.#emptiest(tolerance);
-    if (usage === undefined) return undefined;
-    this.#table.stopAppending(usage.file);
-    return { usage, offset: 0, listKeys: [] };
   }
 
   /** The file with the most garbage, unless the garbage is tolerable. */

@@ -9,7 +9,7 @@
 
 import { assert, must } from '../../../../lib/kernel/assert.ts';
 import { compareBytes, EMPTY, type KeyRange, rangesOverlap } from '../../../../lib/kernel/bytes.ts';
-import { type Clock, sleep, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
+import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Logger } from '../../../../lib/kernel/observer.ts';
 import { CloseGuard } from '../close-guard.ts';
@@ -63,9 +63,8 @@ const MIB = 1024 * 1024;
 const PIECE_OPERATIONS = 500;
 /** A file is collected in this many steps, or in fewer under a heavy write load. */
 const STEPS_PER_FILE = 32;
-/** A scrub moves mostly live values, so it takes smaller steps, and pauses after each. */
+/** A scrub moves mostly live values, so it takes smaller steps. */
 const SCRUB_STEPS_PER_FILE = 256;
-const SCRUB_PAUSE_FACTOR = 9;
 const AFTER_DELETES: Tolerance = { share: 1 / 8, bytes: 0, liveShare: 1 / 2 };
 /** Tolerates less garbage than a disk must free to leave the level `full` (ADR 0012). */
 const ON_FULL_DISK: Tolerance = { ...AFTER_DELETES, share: 1 / 100 };
@@ -95,7 +94,7 @@ export class BlobEngine implements Engine {
   #wanted: Tolerance | undefined;
   #collecting = Promise.resolve();
   #isPassDue = false;
-  readonly #closing = new AbortController();
+  #isClosed = false;
 
   private constructor(options: BlobEngineOptions, table: BlobTable) {
     this.#options = options;
@@ -171,26 +170,16 @@ export class BlobEngine implements Engine {
     });
   }
 
-  scrub(): Promise<void> {
-    const { clock, limits } = this.#options;
-    const { signal } = this.#closing;
-    const tolerance = { ...this.#usual, noneUpToFile: this.#table.highest };
-    const step = async (): Promise<number | undefined> => {
-      const startedAt = clock.now();
-      const bytes = limits.fileBytes / SCRUB_STEPS_PER_FILE;
-      const collection = await this.#collector.step({ bytes, tolerance });
-      if (collection === undefined) return undefined;
-      await this.#write([], collection);
-      return clock.now() - startedAt;
+  async *scrub(): AsyncGenerator<void> {
+    const bytes = this.#options.limits.fileBytes / SCRUB_STEPS_PER_FILE;
+    const goal = { bytes, highestFile: this.#table.highest };
+    const step = async (): Promise<boolean> => {
+      const collection = await this.#collector.scrubStep(goal);
+      if (collection !== undefined) await this.#write([], collection);
+      return collection !== undefined;
     };
-    return this.#guard.run(async () => {
-      while (!signal.aborted && this.#collector.dirtyUpTo(tolerance.noneUpToFile) !== undefined) {
-        const tookMs = await this.#serialized(step);
-        if (tookMs === undefined) break;
-        await sleep(clock, SCRUB_PAUSE_FACTOR * tookMs, signal);
-      }
-      if (!signal.aborted) await this.#database.scrub?.();
-    });
+    while (await this.#guard.run(() => this.#serialized(step))) yield;
+    yield* this.#database.scrub?.() ?? [];
   }
 
   stats(): EngineStats {
@@ -201,7 +190,7 @@ export class BlobEngine implements Engine {
   }
 
   close(): Promise<void> {
-    this.#closing.abort();
+    this.#isClosed = true;
     return this.#guard.close(async () => {
       await this.#collecting;
       await this.#snapshots.close();
@@ -228,7 +217,7 @@ export class BlobEngine implements Engine {
     this.#isPassDue = false;
     const step = async (): Promise<boolean> => {
       if (this.#snapshots.isOverAllowance) this.#wanted ??= wanted;
-      const collection = this.#closing.signal.aborted ? undefined : await this.#collect(0, wanted);
+      const collection = this.#isClosed ? undefined : await this.#collect(0, wanted);
       if (collection !== undefined) await this.#write([], collection);
       return collection !== undefined;
     };
@@ -236,13 +225,10 @@ export class BlobEngine implements Engine {
     while (steps > 0 && (await this.#serialized(step))) steps -= 1;
   }
 
-  get #usual(): Tolerance {
-    return { ...AFTER_DELETES, bytes: this.#options.limits.garbageBytes, liveShare: 0 };
-  }
-
   #collect(addedBytes: number, wanted?: Tolerance): Promise<Collection | undefined> {
-    const { fileBytes } = this.#options.limits;
-    const tolerance = wanted ?? this.#usual;
+    const { fileBytes, garbageBytes } = this.#options.limits;
+    const usual = { ...AFTER_DELETES, bytes: garbageBytes, liveShare: 0 };
+    const tolerance = wanted ?? usual;
     return this.#collector.step({ bytes: addedBytes + fileBytes / STEPS_PER_FILE, tolerance });
   }
 

@@ -159,13 +159,12 @@ export class LoggedEngine implements Engine {
   }
 
   /** The next write starts a new segment, and the checkpoints after it release the older ones. */
-  async scrub(): Promise<void> {
+  async *scrub(): AsyncGenerator<void> {
     await this.#guard.run(async () => {
       await this.#log.retireFiles();
       await this.#checkpointNow();
     });
-    // Outside the guard, because only the database's `close` ends it.
-    await this.#database.scrub?.();
+    yield* this.#database.scrub?.() ?? [];
   }
 
   stats(): EngineStats {

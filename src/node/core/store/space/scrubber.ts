@@ -1,39 +1,44 @@
 // Bounds the time for which deleted and overwritten values stay in a node's files (ADR 0084). Every
 // layer frees space only under pressure, so an idle node would keep them forever.
 
-import { compareBytes } from '../../../../lib/kernel/bytes.ts';
 import { type Clock, sleep, type Timer } from '../../../../lib/kernel/clock.ts';
+import type { SpaceAccount } from '../../../../lib/kernel/cluster/disk-level.ts';
+import type { LogIndex, ShardId } from '../../../../lib/kernel/ids.ts';
 import type { Engine } from '../../storage/engine.ts';
-import { dataRange } from '../../storage/keys.ts';
 import type { StoreContext } from '../store-context.ts';
 import type { TurnLoop } from '../turn-loop.ts';
-import type { SpaceReclaimer } from './space-reclaimer.ts';
 
-export interface ScrubberOptions extends Pick<StoreContext, 'host' | 'kindOf' | 'failed'> {
+export interface ScrubberOptions extends Pick<StoreContext, 'host' | 'failed'> {
   readonly clock: Clock;
   readonly intervalMs: number;
   readonly engine: Pick<Engine, 'scrub'>;
   readonly loop: Pick<TurnLoop, 'enqueue'>;
-  readonly reclaimer: Pick<SpaceReclaimer, 'compactAll'>;
+  readonly space: Pick<SpaceAccount, 'check'>;
 }
 
 /** The time of the last pass is not stored, so the first one must come before the next restart. */
 const FIRST_PASS_MS = 3_600_000;
-/** By default 15 minutes, after which a follower that still lacks an entry has been replaced. */
+/** By default 15 minutes, in which a busy log passes the mark by itself. */
 const WAITS_PER_INTERVAL = 96;
-/** LevelDB is compacted in ranges of about this much data, because none can be interrupted. */
-const RANGE_BYTES = 64 * 1024 * 1024;
+/** A step is followed by a pause that is this many times as long. */
+const PAUSE_FACTOR = 9;
+const SPACE_CHECK_MS = 60_000;
 
 export class Scrubber {
   readonly #options: ScrubberOptions;
   readonly #stop = new AbortController();
+  /** What each replica had applied when the previous pass began. */
+  #lastMarks: ReadonlyMap<ShardId, LogIndex> = new Map();
 
   constructor(options: ScrubberOptions) {
     this.#options = options;
   }
 
   start(): Timer {
-    this.#run().catch(this.#options.failed);
+    this.#run().catch((error: unknown) => {
+      // A stopped store closes its engine, which rejects the rest of a step.
+      if (!this.#stop.signal.aborted) this.#options.failed(error);
+    });
     return { cancel: () => this.#stop.abort() };
   }
 
@@ -47,19 +52,46 @@ export class Scrubber {
   }
 
   async #pass(): Promise<void> {
-    const { host, loop, engine, reclaimer, intervalMs } = this.#options;
+    const { host, intervalMs } = this.#options;
     const waitMs = intervalMs / WAITS_PER_INTERVAL;
-    const marks = Array.from(host.all(), (one) => [one.shardId, one.status().applied] as const);
+    const marks = new Map(Array.from(host.all(), (one) => [one.shardId, one.status().applied]));
     if (!(await this.#wait(waitMs))) return;
-    for (const [shardId, index] of marks) {
-      const replica = host.get(shardId);
-      // Enqueue directly in the loop, so that the group keeps hibernating.
-      if (replica?.compactLogTo(index)) loop.enqueue(replica);
-    }
+    this.#truncateLogs(marks);
     // Entries that are truncated by then need not move from the WAL to LevelDB.
-    if (!(await this.#wait(waitMs))) return;
-    await engine.scrub?.();
-    reclaimer.compactAll(this.#boundaries());
+    if (await this.#wait(waitMs)) await this.#scrubFiles();
+  }
+
+  #truncateLogs(marks: ReadonlyMap<ShardId, LogIndex>): void {
+    const { host, loop } = this.#options;
+    for (const [shardId, mark] of marks) {
+      const replica = host.get(shardId);
+      if (replica === undefined) continue;
+      // A follower has until the next pass, or a short outage would cost a snapshot of every shard.
+      const matches = Array.from(replica.status().progress?.values() ?? [], ({ match }) => match);
+      const index = Math.max(Math.min(mark, ...matches), this.#lastMarks.get(shardId) ?? 0);
+      // Enqueue directly in the loop, so that the group keeps hibernating.
+      if (replica.compactLogTo(index)) loop.enqueue(replica);
+    }
+    this.#lastMarks = marks;
+  }
+
+  async #scrubFiles(): Promise<void> {
+    const { clock, engine } = this.#options;
+    if (!(await this.#waitForSpace())) return;
+    let startedAt = clock.now();
+    for await (const _ of engine.scrub?.() ?? []) {
+      await this.#wait(PAUSE_FACTOR * (clock.now() - startedAt));
+      if (!(await this.#waitForSpace())) return;
+      startedAt = clock.now();
+    }
+  }
+
+  /** A step needs space for a copy, and may free almost none. */
+  async #waitForSpace(): Promise<boolean> {
+    const { signal } = this.#stop;
+    while (!signal.aborted && this.#options.space.check('reclaim') === 'used')
+      await this.#wait(SPACE_CHECK_MS);
+    return !signal.aborted;
   }
 
   /** Returns false once the store has stopped. */
@@ -69,20 +101,5 @@ export class Scrubber {
     for (let leftMs = ms; leftMs > 0; leftMs -= FIRST_PASS_MS)
       await sleep(this.#options.clock, Math.min(leftMs, FIRST_PASS_MS), signal);
     return !signal.aborted;
-  }
-
-  #boundaries(): Uint8Array[] {
-    const { host, kindOf } = this.#options;
-    const shards = host.ordered().map(({ meta, sizeBytes }) => {
-      const { start } = kindOf(meta).valueRange?.(meta) ?? dataRange(meta);
-      return { start, sizeBytes };
-    });
-    const boundaries: Uint8Array[] = [];
-    let bytes = 0;
-    for (const { start, sizeBytes } of shards.sort((a, b) => compareBytes(a.start, b.start))) {
-      if (bytes >= RANGE_BYTES) boundaries.push(start);
-      bytes = (bytes >= RANGE_BYTES ? 0 : bytes) + sizeBytes;
-    }
-    return boundaries;
   }
 }

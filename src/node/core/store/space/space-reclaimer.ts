@@ -38,8 +38,6 @@ export const DEAD_BYTES_MIN = 1024 * 1024;
 /** A mostly deleted range waits this many times as long as the last compaction took. */
 const PAUSE_FACTOR = 9;
 const PAUSE_MS_MAX = 60_000;
-/** The name of a range of `compactAll` in the queue, where no other range may replace it. */
-const SCRUBBED = 'scrubbed';
 /** Maximum number of tracked ranges. Beyond it, all counts are reset. */
 const RANGES_MAX = 200_000;
 
@@ -56,8 +54,6 @@ export class SpaceReclaimer {
   #isSpaceShort = false;
   /** The ranges that `sweep` has yet to compact, in reverse. Undefined before the first sweep. */
   #unswept: KeyRange[] | undefined;
-  /** Likewise for `compactAll`. */
-  #unscrubbed: KeyRange[] = [];
   #isRunning = false;
   #isStopped = false;
 
@@ -92,20 +88,13 @@ export class SpaceReclaimer {
     this.#dead.add(range, DEAD_BYTES_MIN);
   }
 
-  /** Has `reclaimDead` compact the entire key space, range by range between these boundaries. */
-  compactAll(boundaries: readonly Uint8Array[]): void {
-    if (this.#unscrubbed.length === 0) this.#unscrubbed = reversedRanges(boundaries);
-  }
-
-  /** Compacts one range that is mostly deleted, and one of `compactAll`. Call it periodically. */
+  /** Compacts one range that is mostly deleted. Call it periodically. */
   reclaimDead(): void {
     const { clock, space } = this.#options;
     const isPaused = clock.now() < this.#pausedUntil && !this.#isSpaceShort;
     if (this.#isRunning || isPaused || space?.check('reclaim') === 'used') return;
     const range = this.#dead.takeLargest();
     if (range !== undefined) this.#compactSoon(toHex(range.start), range);
-    const unscrubbed = this.#unscrubbed.pop();
-    if (unscrubbed !== undefined) this.#compactSoon(SCRUBBED, unscrubbed);
   }
 
   /** Sets whether disk space is short, which lowers the compaction threshold. */
@@ -124,7 +113,9 @@ export class SpaceReclaimer {
    */
   sweep(boundaries: () => readonly Uint8Array[]): void {
     if (!this.#isSpaceShort) return;
-    this.#unswept ??= reversedRanges(boundaries());
+    this.#unswept ??= [EMPTY, ...boundaries()]
+      .map((start, at, starts) => ({ start, end: starts[at + 1] ?? EMPTY }))
+      .reverse();
     if (!this.#isRunning) void this.#run();
   }
 
@@ -181,10 +172,4 @@ export class SpaceReclaimer {
     if (!this.#isSpaceShort || this.#options.space?.check('reclaim') === 'used') return undefined;
     return this.#unswept?.pop();
   }
-}
-
-function reversedRanges(boundaries: readonly Uint8Array[]): KeyRange[] {
-  return [EMPTY, ...boundaries]
-    .map((start, at, starts) => ({ start, end: starts[at + 1] ?? EMPTY }))
-    .reverse();
 }
