@@ -192,21 +192,24 @@ test('a full disk compacts a keyspace before its retention has passed', async ()
   assert.ok(sizeBytes <= 2 * liveBytes, `${sizeBytes} bytes`);
 });
 
-test('an idle keyspace drops a deleted value after its retention', async () => {
-  const { cluster, create, put, call, status } = await startKeyspaces();
+test('an idle keyspace drops a deleted value, but keeps its last revision for watches', async () => {
+  const { cluster, create, put, call, watch } = await startKeyspaces();
   await create('k', { retentionMs: 60_000 });
   const value = Buffer.from('a value that must not stay');
   await put('a', value);
   await call(KV.methods.deleteRange, { key: utf8('a') });
+  await put('b', 'overwritten');
+  const revision = await put('b', 'last');
   await cluster.run(5000);
   const isStored = () =>
     [...cluster.member('n1').state.records()].some(
       (record) => !isLogKey(record.key) && Buffer.from(record.value).includes(value),
     );
   assert.ok(isStored());
-  for (let minutes = 0; minutes < 26 && isStored(); minutes += 1) {
-    await cluster.run(60_000);
-  }
+  for (let minutes = 0; minutes < 21; minutes += 1) await cluster.run(60_000);
   assert.ok(!isStored());
-  assert.equal((await status()).sizeBytes, 0);
+  // Clients watch from the revision of a read, and a second read would return the same one.
+  const { events, responses } = await watch({ key: utf8('b'), startRevision: revision });
+  await cluster.until(() => responses.length > 1, 'the watch responds');
+  assert.equal(events()[0]?.kv?.modRevision, revision);
 });

@@ -56,8 +56,6 @@ const SAFE_POINT_MS = 60_000;
 const SAFE_POINTS_MAX = 4096;
 /** Safe points may be ended early once this fraction of the quota or the index memory is used. */
 const SAFE_POINTS_USED_MAX = 0.9;
-/** How long a watch may start at the compacted revision, if that keeps deleted values on disk. */
-const RETAINED_MS = 300_000;
 const MARKS_PER_RETENTION = 10;
 /** A keyspace that uses 80 % of its quota is compacted early if its history takes 10 %. */
 const EARLY_COMPACTION = { usedMin: 0.8, historyMin: 0.1 };
@@ -70,8 +68,6 @@ export class Housekeeping {
   #marks: Mark[] = [];
   /** The compaction that is trimmed next. */
   #compaction: Mark | undefined;
-  /** The trimmed revision, and when this leader first saw it. */
-  #trimmed: Mark | undefined;
   /** The safe points by reader id. Readers without an id use the negated revision as the key. */
   readonly #safePoints = new Map<number, SafePoint>();
   /** The revisions that the reads in progress need. A keyspace runs at most two. */
@@ -147,7 +143,7 @@ export class Housekeeping {
 
   #trim(now: number): Action | undefined {
     const { compacted, trimmed } = this.#replica.machine.state;
-    const goal = trimmed === compacted && this.#retainsTooMuch(now) ? compacted + 1 : compacted;
+    const goal = trimmed === compacted && this.#retainsTooMuch() ? compacted + 1 : compacted;
     if (trimmed >= goal) return undefined;
     if (this.#compaction === undefined || this.#compaction.revision <= trimmed)
       this.#compaction = { revision: goal, at: now };
@@ -181,17 +177,11 @@ export class Housekeeping {
 
   /**
    * A compacted delete keeps its keys and values until a later revision is compacted. There may
-   * never be one, because the keyspace is idle, or their space makes the leader reject puts.
+   * never be one, because their space makes the leader reject puts.
    */
-  #retainsTooMuch(now: number): boolean {
-    const { state, revisions } = this.#replica.machine;
-    const { stored, charged } = revisions;
-    if (this.#trimmed?.revision !== state.trimmed)
-      this.#trimmed = { revision: state.trimmed, at: now };
-    const isOld = state.retentionMs > 0 && now - this.#trimmed.at >= RETAINED_MS;
-    const isDue =
-      (isOld && stored.sizeBytes > charged.sizeBytes) || this.#wouldRelieve(stored, charged);
-    return isDue && this.#options.clusterVersion() >= SLICED_VERSION;
+  #retainsTooMuch(): boolean {
+    const { stored, charged } = this.#replica.machine.revisions;
+    return this.#wouldRelieve(stored, charged) && this.#options.clusterVersion() >= SLICED_VERSION;
   }
 
   /** Whether shrinking from one usage to the other frees much of a resource that a node lacks. */

@@ -75,8 +75,10 @@ export class SpaceReview implements ShardService<KeyspaceMachine> {
   #reviewHistories(): void {
     for (const replica of this.#shards.all()) {
       const { state, revisions } = replica.machine;
-      if (!replica.isLeader || state.retentionMs === 0) continue;
-      if (revisions.stored.sizeBytes === revisions.live.sizeBytes) continue;
+      if (!replica.isLeader || state.retentionMs === 0 || state.readOnly) continue;
+      const hasHistory = revisions.stored.sizeBytes > revisions.live.sizeBytes;
+      // What the compacted revision has replaced stays until a later one is compacted.
+      if (!hasHistory || state.compacted >= state.revision) continue;
       replica.wake(0);
       this.#options.enqueue(replica);
     }
