@@ -259,7 +259,8 @@ test('leases that expire do not count as writes', async () => {
   await run(prepare('from'));
   for (let id = 1; id <= 12; id += 1)
     await run(grant(BigInt(id), 1 + id).then(() => put(`held/${id}`, BigInt(id))));
-  const { leases } = await run(startMove('from', { quietMs: 3000 }).ended);
+  // Longer than the first TTL and the grace period after a leader transfer.
+  const { leases } = await run(startMove('from', { quietMs: 7000 }).ended);
   assert.ok(leases > 0 && leases < 12, `${leases} leases`);
 });
 
