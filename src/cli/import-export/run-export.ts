@@ -63,8 +63,11 @@ async function exportToFile(options: ExportOptions, context: CommandContext): Pr
       await file.complete();
       return written;
     } catch (error) {
+      const nextStep = options.snapshot
+        ? 'Run the command again. With --resume --no-snapshot, it reads only the missing keys, but the file then shows several points in time'
+        : 'To continue, run the command with --resume --no-snapshot';
       const advice = file.isResumable
-        ? `The export in ${file.partialPath} is incomplete. To continue${options.snapshot ? ' at a later point in time' : ''}, run the command with --resume --no-snapshot`
+        ? `The export in ${file.partialPath} is incomplete. ${nextStep}`
         : `${path} was not written`;
       throw failureOf(error, { ...options, advice });
     }

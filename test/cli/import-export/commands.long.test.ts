@@ -158,6 +158,16 @@ test('export names --no-snapshot if the cluster has no snapshot for it', async (
   assert.equal((await mkv(['export', file, '--no-snapshot'])).code, 0);
 });
 
+test('a failed export recommends the command that keeps one point in time', async () => {
+  await fill(Object.fromEntries(Array.from({ length: 1200 }, (_, index) => [`k${index}`, 'new'])));
+  const { notes } = await withSecondPageFailing(() => mkv(['export', file]));
+  assert.match(
+    notes,
+    /incomplete. Run the command again\. .*--no-snapshot.* several points in time/,
+  );
+  assert.match((await mkv(['export', file])).out, /^Exported 1200 keys/);
+});
+
 test('export does not resume a file of unknown origin', async () => {
   await writeFile(`${file}.partial`, linesOf('a'));
   const { notes } = await mkv(['export', file, '--resume', '--no-snapshot']);
