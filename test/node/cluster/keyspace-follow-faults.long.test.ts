@@ -259,7 +259,7 @@ test('each moment has its settings and users, without another full backup', asyn
   await configure(2 ** 33);
   await follower.stop();
   const configAt = async (as: string, options: Partial<KeyspaceRestoreOptions>) => {
-    await world.restoreOne({ as, ...options });
+    await world.restoreOne({ as, withUsers: true, ...options });
     const status = await cluster.settle(context.keyspaces.status(as, world.limit()));
     const { roles } = await world.call(Auth.methods.roleList, {}, { keyspace: as });
     return [status.quotaBytes, status.retentionMs, status.maxTxnOps, ...roles];

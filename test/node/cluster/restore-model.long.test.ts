@@ -287,7 +287,9 @@ function restore(
   world: World,
   options: Partial<KeyspaceRestoreOptions> & { keyspace: Tenant },
 ): ReturnType<typeof restoreKeyspace> {
-  return world.etcd.cluster.settle(restoreKeyspace({ ...world.command(), ...options }));
+  return world.etcd.cluster.settle(
+    restoreKeyspace({ ...world.command(), withUsers: true, ...options }),
+  );
 }
 
 function remove(world: World, name: string): Promise<void> {
