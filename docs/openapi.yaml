@@ -1477,6 +1477,7 @@ paths:
                 roles: { type: array, items: { type: object } }
                 users: { type: array, items: { type: object } }
                 tokens: { type: array, items: { type: object } }
+                cutoffs: { type: array, items: { type: object } }
       responses:
         '204': { description: The step is complete. }
         '401': { $ref: '#/components/responses/Unauthenticated' }

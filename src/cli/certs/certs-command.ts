@@ -121,8 +121,8 @@ const HELP = `
 Keep ca.key off the nodes: whoever has it can join the cluster. A client with a token needs only
 ca.crt. A certificate never outlives its authority. A running node loads a renewed one by itself.
 
-A certificate cannot be revoked. That of a user loses its permissions when you delete the user; an
-admin or monitor certificate works until it expires.
+Deleting a user revokes its certificates, also for a later user of that name. An admin or monitor
+certificate cannot be revoked, and works until it expires.
 
 Examples:
   mkv certs authority

@@ -9,6 +9,7 @@ import {
   type NodeIdentity,
   nodeUri,
 } from '../../lib/tls/identity.ts';
+import { BACKDATE_MS, issueTimeUnit } from '../../lib/tls/issue-time.ts';
 import { certificatesIn, privateKeyIn } from '../../lib/tls/pem.ts';
 import { CliError, usageError } from '../exit-codes.ts';
 import { readOptionalPem, writePems } from './certificate-files.ts';
@@ -21,8 +22,6 @@ export const DEFAULT_DAYS = {
   monitor: 365,
   admin: 1,
 } as const;
-/** Certificates start in the past, so that a machine with a slow clock accepts them. */
-const BACKDATE_MS = 3_600_000;
 /** RFC 5280, appendix A.1. */
 const COMMON_NAME_LENGTH_MAX = 64;
 
@@ -108,14 +107,16 @@ export async function writeCertificate(
   }
   const notAfter = Math.min(Date.now() + days * DAY_MS, Date.parse(certificate.validTo));
   const { issueCertificate } = await loadIssuer();
+  const now = Date.now();
   const issued = await issueCertificate(
     { cert: certificate.toString(), key: authority.key },
     {
       commonName: commonName.slice(0, COMMON_NAME_LENGTH_MAX),
+      ...(hosts.length === 0 && { unit: issueTimeUnit(now) }),
       uris: [uri],
       hosts,
       key,
-      notBefore: Date.now() - BACKDATE_MS,
+      notBefore: now - BACKDATE_MS,
       notAfter,
       isClientOnly: hosts.length === 0,
     },

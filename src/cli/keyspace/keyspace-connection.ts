@@ -157,7 +157,7 @@ function explain(cause: MatrixError, keyspace: string): MatrixError {
         `Keyspace ${keyspace} has compacted the revision that was being read: run the command again`,
       );
     case 'UNAUTHENTICATED':
-      return as(cause.code, 'The credentials are missing, invalid or expired');
+      return as(cause.code, 'The credentials are missing, invalid or expired: see `mkv whoami`');
     case 'PERMISSION_DENIED':
       return as(cause.code, `The credentials lack the permission for keyspace ${keyspace}`);
     case 'UNSUPPORTED':

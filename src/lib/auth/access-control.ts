@@ -107,6 +107,9 @@ export class AccessControl {
       address: socket.remoteAddress,
       policy: () => this.#currentPolicy(),
       lockout: () => this.#options.lockout?.(),
+      onRevoked: () => {
+        stateOf = () => 'rejected';
+      },
     };
     const ownClaim = this.isEnabled ? (verifiers?.certificate?.(socket) ?? MISSING) : UNCHECKED;
     const withoutToken = new Credential(ownClaim, host);

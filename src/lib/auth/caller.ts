@@ -45,6 +45,8 @@ export interface Proof {
   readonly builtIn?: 'superuser' | 'monitor';
   /** Set if a keyspace authenticated the caller, who may then use only that keyspace. */
   readonly keyspace?: string;
+  /** Set for a certificate of the cluster's authorities. Milliseconds since 1970. */
+  readonly issuedAt?: number;
   readonly expiresAt: number;
   /** Whether the signer is still trusted. It is called for every operation, and must be fast. */
   isTrusted(): boolean;

@@ -28,6 +28,8 @@ export interface CredentialHost {
   /** The current policy, or why it must not be used. */
   policy(): PolicyIndex | string;
   lockout(): Lockout | undefined;
+  /** Called when the policy turns out to revoke the connection's certificate. */
+  onRevoked?(): void;
 }
 
 /** Why a node without `--auth` must not serve clients now. */
@@ -84,6 +86,7 @@ export class Credential {
   /** The last result of a lookup, and the policy that it came from. */
   #caller: Caller | undefined;
   #index: PolicyIndex | undefined;
+  #revocation: Denial | undefined;
   /** The actions for which the use of a superuser certificate has been logged. */
   #audited: Set<string> | undefined;
 
@@ -233,8 +236,10 @@ export class Credential {
     if (index !== this.#index) {
       this.#index = index;
       this.#caller = claim.type === 'token' ? ownerOf(claim.hash, index) : userOf(claim, index);
+      this.#revocation = claim.type === 'proof' ? revocationOf(claim, index) : undefined;
+      if (this.#revocation !== undefined) this.#host.onRevoked?.();
     }
-    return this.#caller ?? UNKNOWN_TOKEN;
+    return this.#revocation ?? this.#caller ?? UNKNOWN_TOKEN;
   }
 
   /** Logs once per connection and action, because a line for each key would flood the log. */
@@ -280,6 +285,18 @@ function builtInCaller({ user, method, expiresAt, builtIn, keyspace: name }: Pro
 
 function userOf({ user, method, expiresAt }: Proof, index: PolicyIndex): Caller {
   return { type: 'caller', user, method, expiresAt, ...index.accessOf(user) };
+}
+
+/** A name without permissions is denied for that reason, which a new certificate would not mend. */
+function revocationOf({ user, issuedAt }: Proof, index: PolicyIndex): Denial | undefined {
+  if (issuedAt === undefined || index.accessOf(user).grants.permissions.length === 0)
+    return undefined;
+  const cutoff = index.cutoffOf(user);
+  if (issuedAt >= cutoff) return undefined;
+  return denial(
+    'invalid',
+    `The client certificate dates from before ${formatTime(cutoff)}, so it may belong to a former user ${user}: issue a new one with \`mkv certs user ${user} --force\``,
+  );
 }
 
 function ownerOf(hash: string, index: PolicyIndex): Caller | undefined {

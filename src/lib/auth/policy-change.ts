@@ -4,6 +4,7 @@
 import { unreachable } from '../kernel/assert.ts';
 import { describeBytes, equalBytes } from '../kernel/bytes.ts';
 import { MatrixError } from '../kernel/errors.ts';
+import { addCutoffs, cutoffsFor } from './certificate-cutoffs.ts';
 import {
   type Permission,
   type Policy,
@@ -26,7 +27,8 @@ const EXPIRED_KEPT_MS = 7 * 24 * 3_600_000;
 
 /**
  * Returns the next revision, or `policy` itself if the change has no effect. Lists stay sorted, and
- * unchanged items keep their identity. `wallMs` determines which tokens have expired.
+ * unchanged items keep their identity. `wallMs` determines which tokens have expired, and
+ * which certificates are revoked.
  *
  * Throws INVALID_ARGUMENT, NOT_FOUND, or PRECONDITION_FAILED at a limit. A revocation or deletion
  * never exceeds a limit.
@@ -56,7 +58,10 @@ function execute(policy: Policy, { change, wallMs }: TimedChange): Policy {
     case 'revoke-roles':
       return revokeRoles(policy, change.user);
     case 'delete-user':
-      return deleteUser(policy, change.name);
+      return addCutoffs(deleteUser(policy, change.name), {
+        added: cutoffsFor([change.name]),
+        wallMs,
+      });
     case 'create-token':
       return createToken(policy, change.token);
     case 'delete-token':

@@ -1,5 +1,6 @@
 // Looks up tokens and users in one revision of the policy.
 
+import { type CutoffTimes, cutoffOf, cutoffTimesOf } from './certificate-cutoffs.ts';
 import { Grants } from './grants.ts';
 import { type Policy, permissionKey, type Role, type TokenRecord, type User } from './policy.ts';
 
@@ -15,6 +16,7 @@ export class PolicyIndex {
   readonly #tokens: ReadonlyMap<string, TokenRecord>;
   readonly #users: ReadonlyMap<string, User>;
   readonly #roles: ReadonlyMap<string, Role>;
+  readonly #cutoffs: CutoffTimes;
   /** Filled on first use, and only for users of the policy. */
   readonly #access = new Map<string, UserAccess>();
 
@@ -23,6 +25,12 @@ export class PolicyIndex {
     this.#tokens = new Map(policy.tokens.map((token) => [token.hash, token]));
     this.#users = new Map(policy.users.map((user) => [user.name, user]));
     this.#roles = new Map(policy.roles.map((role) => [role.name, role]));
+    this.#cutoffs = cutoffTimesOf(policy.cutoffs);
+  }
+
+  /** The user's certificates that were issued before this time are revoked. */
+  cutoffOf(name: string): number {
+    return cutoffOf(this.#cutoffs, name);
   }
 
   token(hash: string): TokenRecord | undefined {

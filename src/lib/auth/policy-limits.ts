@@ -4,7 +4,15 @@
 import { checkKeyspaceName } from '../api/keyspace/keyspace-name.ts';
 import { unreachable } from '../kernel/assert.ts';
 import { invalid, MatrixError } from '../kernel/errors.ts';
-import { nameProblem, type Policy, type Role, type TokenRecord, type User } from './policy.ts';
+import { CUTOFF_ID } from './certificate-cutoffs.ts';
+import {
+  type Cutoff,
+  nameProblem,
+  type Policy,
+  type Role,
+  type TokenRecord,
+  type User,
+} from './policy.ts';
 import type { PolicyChange } from './policy-service.ts';
 
 const MIB = 2 ** 20;
@@ -18,7 +26,7 @@ export const POLICY_LIMITS = {
   descriptionLengthMax: 256,
 } as const;
 
-/** Counted for each role, user and token. It covers the fields of fixed size. */
+/** Counted for each role, user and token. It covers fields of fixed size, and a user's cutoff. */
 const RECORD_BYTES = 96;
 /** Counted for each permission of a role and each role of a user. */
 const ITEM_BYTES = 16;
@@ -54,6 +62,7 @@ export function checkChange(change: PolicyChange): void {
       change.roles.forEach(checkRole);
       change.users.forEach(checkUser);
       change.tokens.forEach(checkToken);
+      change.cutoffs?.forEach(checkCutoff);
       return;
     default:
       unreachable(change);
@@ -135,6 +144,11 @@ function checkToken({ hash, user, description, createdAt, expiresAt }: TokenReco
   if (expiresAt <= createdAt || expiresAt > WALL_MS_MAX) {
     throw invalid(`Token cannot be valid from ${createdAt} until ${expiresAt}`);
   }
+}
+
+function checkCutoff({ id, at }: Cutoff): void {
+  if (!CUTOFF_ID.test(id) || !Number.isSafeInteger(at) || at < 0)
+    throw invalid('A cutoff of certificates is malformed');
 }
 
 function checkNotEmpty(revoked: readonly unknown[]): void {

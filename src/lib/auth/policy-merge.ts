@@ -1,7 +1,8 @@
-// Merges a backup's policy into a cluster's. Nothing is removed or narrowed, so whoever runs the
-// restore keeps access. The merge is a single pass, because a policy may have 40,000 items.
+// Merges a backup's policy into a cluster's. No permission or token is removed, so whoever runs
+// the restore keeps access. The merge is a single pass, because a policy may have 40,000 items.
 
 import { MatrixError } from '../kernel/errors.ts';
+import { addCutoffs } from './certificate-cutoffs.ts';
 import {
   type Policy,
   permissionKey,
@@ -30,7 +31,8 @@ export function mergePolicy(
   requireAll('Role', { names: added.users.flatMap((user) => user.roles), among: roles });
   requireAll('User', { names: valid.map(({ user }) => user), among: users });
   const isSame = roles === policy.roles && users === policy.users && tokens === policy.tokens;
-  return isSame ? policy : { ...policy, roles, users, tokens };
+  const merged = isSame ? policy : { ...policy, roles, users, tokens };
+  return addCutoffs(merged, { added: added.cutoffs ?? [], wallMs });
 }
 
 interface Merge<Item> {

@@ -44,12 +44,22 @@ export interface TokenRecord {
   readonly expiresAt: number;
 }
 
+/** The certificates of a user name that were issued before `at` are revoked. */
+export interface Cutoff {
+  /** Derived from the name: see certificate-cutoffs.ts. */
+  readonly id: string;
+  /** Milliseconds since 1970. */
+  readonly at: number;
+}
+
 export interface Policy {
   /** Grows with every change. A cluster that never had users or roles has revision 0. */
   readonly revision: number;
   readonly roles: readonly Role[];
   readonly users: readonly User[];
   readonly tokens: readonly TokenRecord[];
+  /** Absent if there are none, as always before cluster version 18. */
+  readonly cutoffs?: readonly Cutoff[];
 }
 
 export const EMPTY_POLICY: Policy = { revision: 0, roles: [], users: [], tokens: [] };

@@ -17,6 +17,8 @@ export interface Validity {
 
 export interface CertificateRequest extends Validity {
   readonly commonName: string;
+  /** The organizational unit of the subject. */
+  readonly unit?: string;
   readonly uris: readonly string[];
   /** DNS names and IP addresses. */
   readonly hosts: readonly string[];
@@ -64,7 +66,7 @@ export async function issueCertificate(
   const keys = await (request.key === undefined ? generateKeys() : importKeys(request.key));
   const certificate = await x509.X509CertificateGenerator.create({
     ...datesOf(request),
-    subject: [{ CN: [request.commonName] }],
+    subject: [...(request.unit ? [{ OU: [request.unit] }] : []), { CN: [request.commonName] }],
     issuer: issuer.subjectName,
     signingAlgorithm: ALGORITHM,
     publicKey: keys.publicKey,

@@ -6,6 +6,7 @@
 // reads wait for a read barrier, and the steps in a heartbeat response are invalid once the shard's
 // epoch has changed.
 
+import { withoutCutoffs } from '../../lib/auth/certificate-cutoffs.ts';
 import { versionOfChange } from '../../lib/auth/change-version.ts';
 import { checkChange } from '../../lib/auth/policy-limits.ts';
 import { type Clock, every, type Timer } from '../../lib/kernel/clock.ts';
@@ -13,6 +14,7 @@ import { descendsFrom } from '../../lib/kernel/cluster/cluster-lineage.ts';
 import {
   AUTH_VERSION,
   CATALOG_VERSION,
+  CUTOFF_VERSION,
   reportedVersion,
 } from '../../lib/kernel/cluster/cluster-version.ts';
 import { resolveMembers } from '../../lib/kernel/cluster/membership.ts';
@@ -349,7 +351,11 @@ export class Prophet {
     // Keeps an oversized change out of the log.
     checkChange(request.change);
     await this.#requireVersion(versionOfChange(request.change), deadline);
-    const revision = await this.#propose({ type: 'change-policy', ...request }, deadline);
+    // A member of an older release could not read cutoffs in the log.
+    const isEarly = machine.state.clusterVersion < CUTOFF_VERSION;
+    const change =
+      isEarly && request.change.type === 'merge' ? withoutCutoffs(request.change) : request.change;
+    const revision = await this.#propose({ type: 'change-policy', ...request, change }, deadline);
     const members = resolveMembers(machine.state.membership, local.configured);
     const nodes = [...members, ...addressedStores(machine.state)];
     return { revision, nodes: nodes.map(({ name, address }) => ({ name, address })) };

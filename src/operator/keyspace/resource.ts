@@ -1,5 +1,6 @@
 // The MatrixKVKeyspace types, and the names that are derived from the resource.
 
+import { OPERATOR_USER_PREFIX } from '../../lib/api/admin/auth.ts';
 import type { KeyspaceSettings } from '../../lib/api/keyspace/keyspace-service.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { Authority } from '../../lib/tls/chain.ts';
@@ -119,7 +120,7 @@ export function uidOfUser(user: string): string | undefined {
 
 /** The prefix of the user names of all resources that have ever had this keyspace. */
 export function userPrefixOf(keyspace: string): string {
-  return `matrixkvkeyspace:${keyspace}:`;
+  return `${OPERATOR_USER_PREFIX}${keyspace}:`;
 }
 
 /** Undefined unless the user is one of the operator's. Those of 0.2.0 may end with the keyspace. */

@@ -56,7 +56,8 @@ async function recoverFrom(name: string): Promise<{ text: string; policy: Policy
 
 test('a recovery restores the policy of the surviving member, and warns of lost revocations', async () => {
   const { text, policy } = await recoverFrom('n1');
-  assert.deepEqual(policy, SAMPLE_POLICY);
+  const { cutoffs, ...items } = policy;
+  assert.deepEqual([items, cutoffs?.length], [SAMPLE_POLICY, 1]);
   assert.match(text, /^Access policy: revision 15; .* REVOKED ACCESS MAY BE VALID AGAIN$/m);
 });
 

@@ -194,6 +194,31 @@ test('direct permissions reach only their user, and end with it', async () => {
   assert.equal(added, 'OK, created user system:serviceaccount:shop:app with read "shop/"\n');
 });
 
+test("an old tenant's certificate does not read the next tenant's keyspace", async () => {
+  const get = `-e ${address} --tls-dir tenant get key --keyspace tenant`;
+  const moveIn = async (value: string): Promise<void> => {
+    await succeed('keyspace create tenant');
+    await succeed('user add tenant --keyspace tenant');
+    await succeed(`set key ${value} --keyspace tenant`);
+    await untilConfirmed();
+  };
+  await succeed(`certs user tenant ${ISSUER}`);
+  await moveIn('first');
+  assert.equal(await succeed(get), 'first');
+  for (const deletesUser of [false, true]) {
+    await succeed('keyspace delete tenant --yes');
+    if (deletesUser) await succeed('user delete tenant');
+    await moveIn('next');
+    await assertFails(get, { code: 8, message: /see `mkv whoami`/ });
+    const whoami = `-e ${address} --tls-dir tenant whoami`;
+    await assertFails(whoami, { code: 8, message: /former user tenant: issue a new one/ });
+    await succeed(`certs user tenant --force ${ISSUER}`);
+    assert.equal(await succeed(get), 'next');
+  }
+  await succeed('keyspace delete tenant --yes');
+  await succeed('user delete tenant');
+});
+
 test('curl works with a token and with a certificate', { skip: curl.skip }, async () => {
   const revoke = await createToken('app');
   await succeed(`certs user app ${ISSUER}`);

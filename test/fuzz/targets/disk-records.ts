@@ -238,6 +238,7 @@ export const DISK_RECORDS: readonly Target[] = [
   policyRecord('policy-role', policy.ROLE_RECORD, SAMPLE_POLICY.roles),
   policyRecord('policy-user', policy.USER_RECORD, SAMPLE_POLICY.users),
   policyRecord('policy-token', policy.TOKEN_RECORD, SAMPLE_POLICY.tokens),
+  policyRecord('policy-cutoff', policy.CUTOFF_RECORD, [{ id: '*', at: 1 }]),
   sealed('member-disk', {
     key: memberDisk,
     samples: [encodeMemberDisk(memberDisk, { clusterId: 'c', nonce: NONCE, incarnation: 3 })],

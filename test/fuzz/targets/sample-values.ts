@@ -23,11 +23,13 @@ export const META: ShardMeta = {
 const { roles, users, tokens } = SAMPLE_POLICY;
 const MERGE = { type: 'merge', roles, users, tokens } as const;
 
-export const POLICY_CHANGES: readonly ChangePolicyRequest[] = [...SAMPLE_CHANGES, MERGE].map(
-  (change, at) => {
-    return { change, changeId: new Uint8Array(16).fill(at), baseRevision: at, wallMs: 1000 };
-  },
-);
+export const POLICY_CHANGES: readonly ChangePolicyRequest[] = [
+  ...SAMPLE_CHANGES,
+  MERGE,
+  { ...MERGE, cutoffs: [{ id: '*', at: 1 }] },
+].map((change, at) => {
+  return { change, changeId: new Uint8Array(16).fill(at), baseRevision: at, wallMs: 1000 };
+});
 
 export const STORE: StoreDescriptor = {
   id: 0,

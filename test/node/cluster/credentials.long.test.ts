@@ -1,8 +1,9 @@
 // Wrong, expired and revoked credentials at a node with `--auth`, over real sockets.
 
 import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { rm, writeFile } from 'node:fs/promises';
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import { connect as connectHttp2 } from 'node:http2';
 import { Agent } from 'node:https';
 import { after, test } from 'node:test';
@@ -11,6 +12,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { service as healthService } from 'grpc-health-check';
 import { SignJWT, UnsecuredJWT } from 'jose';
+import { clientSubject, writeCertificate } from '../../../src/cli/certs/issuing.ts';
 import { dialOperations } from '../../../src/client/grpc-dial.ts';
 import { AccessControl } from '../../../src/lib/auth/access-control.ts';
 import { tokenId } from '../../../src/lib/auth/policy.ts';
@@ -153,6 +155,32 @@ test('a certificate that does not identify a client of the cluster is rejected',
   }
   assert.equal(node.kv.calls.length, 0);
   await assertAll(connectAll(node, { files: await authority.issue(ALICE) }), /^OK$/);
+});
+
+test("a former user's certificate does not work for the next user of its name", async () => {
+  const node = await startAuthNode();
+  const issue = async () => {
+    const directory = `${node.directory}/alice`;
+    const certificate = new X509Certificate(authority.cert);
+    const subject = clientSubject('demo', { type: 'user', name: 'alice' });
+    const signer = { directory, certificate, key: authority.key, trusted: authority.cert };
+    await writeCertificate(signer, { directory, subject, days: 1 });
+    const read = (name: string) => readFile(`${directory}/${name}`, 'utf8');
+    return { ca: authority.cert, cert: await read('tls.crt'), key: await read('tls.key') };
+  };
+  const old = await issue();
+  await node.addUser('alice', ...EVERY_KEY);
+  const open = connectAll(node, { files: old });
+  await assertAll(open, /^OK$/);
+  node.clock.advance(Date.now() - node.clock.wallNow());
+  await node.policy.change({ type: 'delete-user', name: 'alice' });
+  const next = await issue();
+  await node.addUser('alice', ...EVERY_KEY);
+  const revoked = /^UNAUTHENTICATED: .*former user alice: issue a new one/;
+  await assertAll(open, revoked);
+  for (const files of [old, await authority.issue(ALICE)])
+    await assertAll(connectAll(node, { files }), revoked);
+  await assertAll(connectAll(node, { files: next }), /^OK$/);
 });
 
 test('open connections follow every change of the policy', async () => {

@@ -3,10 +3,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Permission } from '../../../src/lib/auth/policy.ts';
+import { PolicyIndex } from '../../../src/lib/auth/policy-index.ts';
 import type { PolicyChange } from '../../../src/lib/auth/policy-service.ts';
 import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
+import { must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { POLICY_FENCE_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import {
+  CUTOFF_VERSION,
+  POLICY_FENCE_VERSION,
+} from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { tappedWire } from '../../fuzz/tapped-wire.ts';
@@ -81,6 +86,11 @@ for (const supportedVersion of [POLICY_FENCE_VERSION - 1, POLICY_FENCE_VERSION])
     for (const node of ['n1', 'n2', 'n3', 'n4']) {
       assert.throws(() => world.open(only, node), { code: 'UNAUTHENTICATED' });
       assert.throws(() => world.open(both, node), { code: 'PERMISSION_DENIED' });
+      const index = new PolicyIndex(
+        must(world.cluster.member(node).node.policyCache?.policy, 'Loaded'),
+      );
+      const hasCutoff = ['only', 'both'].map((user) => index.cutoffOf(user) > 0);
+      assert.deepEqual(hasCutoff, [supportedVersion >= CUTOFF_VERSION, false]);
     }
     assert.equal((await world.status()).auth, undefined);
   });

@@ -62,7 +62,8 @@ test('every node uses a change when the call returns, and keeps it across restar
   for (const name of ['n1', 'n2', 'n3', 'n4']) await cluster.nodes.restart(name);
   await cluster.nodes.run(2000);
   for (const { node } of cluster.nodes.members.values()) {
-    assert.deepEqual(node.policyCache?.policy, SAMPLE_POLICY);
+    const { cutoffs, ...items } = node.policyCache?.policy ?? EMPTY_POLICY;
+    assert.deepEqual([items, cutoffs?.length], [SAMPLE_POLICY, 1]);
   }
 });
 
@@ -112,7 +113,8 @@ test('a change that timed out has an unknown outcome, and cannot follow a later 
   await assert.rejects(cluster.change('n4', addUser('app')), { outcome: 'unknown' });
   await cluster.change('n1', { type: 'delete-user', name: 'app' });
   await deliverLate(cluster, delayed);
-  assert.deepEqual(await cluster.read('n1'), { ...EMPTY_POLICY, revision: 2 });
+  const { cutoffs, ...policy } = await cluster.read('n1');
+  assert.deepEqual([policy, cutoffs?.length], [{ ...EMPTY_POLICY, revision: 2 }, 1]);
 });
 
 test('a deletion succeeds if the leader dies between its commit and its response', async () => {

@@ -66,3 +66,6 @@ export type Unprotected = JsonOf<typeof UNPROTECTED>;
 /** `POST /v1/auth/tokens`. `token` is the secret. */
 export const NEW_TOKEN = { ...CHANGE, ...TOKEN_TERMS, token: stringIn };
 export type NewToken = JsonOf<typeof NEW_TOKEN>;
+
+/** The names of the users that the operator creates for keyspaces start with this. */
+export const OPERATOR_USER_PREFIX = 'matrixkvkeyspace:';

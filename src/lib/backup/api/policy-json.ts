@@ -1,7 +1,7 @@
 // The JSON form in which a backup carries the access policy. Unlike the lists of the HTTP API, it
 // has the hashes of the tokens. Prefixes are always in base64.
 
-import type { Permission, Policy, TokenRecord } from '../../auth/policy.ts';
+import type { Cutoff, Permission, Policy, TokenRecord } from '../../auth/policy.ts';
 import {
   type JsonObject,
   numberIn,
@@ -11,7 +11,7 @@ import {
 } from '../../kernel/json-reader.ts';
 import { base64In, toBase64 } from './base64.ts';
 
-export function policyToJson({ revision, roles, users, tokens }: Policy): JsonObject {
+export function policyToJson({ revision, roles, users, tokens, cutoffs }: Policy): JsonObject {
   return {
     revision,
     roles: roles.map(({ name, permissions }) => {
@@ -22,6 +22,7 @@ export function policyToJson({ revision, roles, users, tokens }: Policy): JsonOb
     tokens: tokens.map(({ hash, user, description, createdAt, expiresAt }) => {
       return { hash, user, description, createdAt, expiresAt };
     }),
+    ...(cutoffs && { cutoffs: cutoffs.map(({ id, at }) => ({ id, at })) }),
   };
 }
 
@@ -38,6 +39,7 @@ export function readPolicyJson(json: JsonObject): Policy {
       roles: stringsIn(user, 'roles'),
     })),
     tokens: objectsIn(json, 'tokens').map(readToken),
+    ...('cutoffs' in json && { cutoffs: objectsIn(json, 'cutoffs').map(readCutoff) }),
   };
 }
 
@@ -53,6 +55,10 @@ function readPermission(json: JsonObject): Permission {
   if (type === 'keyspace') return { type, name: stringIn(json, 'name') };
   if (type !== 'read' && type !== 'write') throw new Error('"type" is not a known permission');
   return { type, prefix: base64In(json, 'prefix') };
+}
+
+function readCutoff(json: JsonObject): Cutoff {
+  return { id: stringIn(json, 'id'), at: numberIn(json, 'at') };
 }
 
 function readToken(json: JsonObject): TokenRecord {

@@ -23,3 +23,13 @@ test('a keyspace permission selects format 3, even in a backup without keyspaces
     assert.deepEqual(decodeManifest(bytes, { name, key: undefined }).policy, policy);
   }
 });
+
+test('the cutoffs of certificates select format 7, because older releases would drop them', () => {
+  const origin = { name, clusterId: 'demo', takenAt: 1, isPerShard: false };
+  const shards = [{ ...ALL_KEYS, lastVersion: 0, tags: [], chunks: [] }];
+  const policy = { ...EMPTY_POLICY, cutoffs: [{ id: '*', at: 1 }] };
+  const backup = { ...origin, shards, keyspaces: [], policy };
+  const bytes = encodeManifest(backup, { key: undefined, random: new SeededRandom(1) });
+  assert.equal(JSON.parse(view(bytes).toString('utf8')).header.format, 7);
+  assert.deepEqual(decodeManifest(bytes, { name, key: undefined }).policy, policy);
+});

@@ -217,7 +217,7 @@ function formatOf(body: Origin & ManifestBody): number {
   const inherits = body.keyspaces.some(
     ({ config }) => config.clientAuthorities ?? config.restores ?? config.readOnly ?? config.owner,
   );
-  if (body.continuous !== undefined || inherits) return CONTINUOUS_FORMAT;
+  if (body.continuous !== undefined || inherits || body.policy.cutoffs) return CONTINUOUS_FORMAT;
   if (body.keyspaces.some(({ config }) => config.users !== undefined)) return USERS_FORMAT;
   if (body.onlyKeyspaces ?? body.missingKeyspaces) return PARTIAL_FORMAT;
   if (body.keyspaces.some(({ config }) => hasRaisedLimits(config))) return REQUEST_LIMITS_FORMAT;

@@ -192,8 +192,8 @@ async function fill(
   let loadedChunks = await loadChunks(job, { ...attempt, advance }).catch(withAdvice(resumeAdvice));
   await compareCounts(job);
   loadedChunks += await loadKeyspaces(job, advance).catch(withAdvice(resumeAdvice));
-  const { roles, users } = manifest.policy;
-  if (job.skipUsers !== true && roles.length + users.length > 0) {
+  const { roles, users, cutoffs = [] } = manifest.policy;
+  if (job.skipUsers !== true && roles.length + users.length + cutoffs.length > 0) {
     const policy = await restoredPolicy(job);
     await callWithRetries(job, {
       action: 'restore the users and roles',

@@ -26,7 +26,9 @@ export async function restoredPolicy(job: Job): Promise<Policy> {
   for (const one of later.filter((one) => isRecreated(one, { bases, after: summary.takenAt }))) {
     const { name } = one.keyspace;
     const changes = keyspaceRevocationOf(policy, name).flat();
-    for (const change of changes) policy = applyChange(policy, { change, wallMs: 0 });
+    // The earlier keyspace was deleted at some time before the backup of the later one.
+    const wallMs = Math.floor(one.backup.takenAt);
+    for (const change of changes) policy = applyChange(policy, { change, wallMs });
     if (changes.length === 0) continue;
     const remedy = `\`mkv user add USER --keyspace ${name}\``;
     notify(

@@ -91,6 +91,9 @@ export const OWNER_VERSION = 18;
 /** Nodes record that all of them have run with `--auth`. */
 export const PROTECTION_VERSION = 18;
 
+/** The access policy revokes the certificates of former users. */
+export const CUTOFF_VERSION = 18;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 18;
 

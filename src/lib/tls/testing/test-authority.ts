@@ -69,6 +69,10 @@ export class TestAuthority {
     return this.#pair.cert;
   }
 
+  get key(): string {
+    return this.#pair.key;
+  }
+
   /** By default, the certificate is currently valid for the loopback addresses. */
   async issue(uri: string, changes: Partial<CertificateRequest> = {}): Promise<TestCredentials> {
     const pair = await issueCertificate(this.#pair, {

@@ -69,16 +69,20 @@ function fromChange(change: wire.ChangePolicyRequest['change']): PolicyChange {
     case 'deleteToken':
       return { type: 'delete-token', id: change.value.name };
     case 'merge': {
-      const { roles, users, tokens } = fromPolicy(change.value, 0);
-      return { type: 'merge', roles, users, tokens };
+      const { revision: _, ...items } = fromPolicy(change.value, 0);
+      return { type: 'merge', ...items };
     }
     case undefined:
       throw invalid('Unknown policy change');
   }
 }
 
-function fromPolicy({ roles, users, tokens }: wire.AccessPolicy, revision: number): Policy {
-  return { revision, roles: roles.map(fromRole), users: users.map(fromUser), tokens };
+function fromPolicy(
+  { roles, users, tokens, cutoffs }: wire.AccessPolicy,
+  revision: number,
+): Policy {
+  const policy = { revision, roles: roles.map(fromRole), users: users.map(fromUser), tokens };
+  return cutoffs.length === 0 ? policy : { ...policy, cutoffs };
 }
 
 function fromRole({ name, permissions }: wire.Role): Role {

@@ -1,7 +1,7 @@
-// The stored form of the access policy: one record per role, user and token, and one for the
-// revision. The command that changes the policy uses the same encodings.
+// The stored form of the access policy: one record per role, user, token and cutoff, and one for
+// the revision. The command that changes the policy uses the same encodings.
 
-import type { Permission, Role, TokenRecord, User } from '../../../lib/auth/policy.ts';
+import type { Cutoff, Permission, Role, TokenRecord, User } from '../../../lib/auth/policy.ts';
 import type { PolicyChange } from '../../../lib/auth/policy-service.ts';
 import { unreachable } from '../../../lib/kernel/assert.ts';
 import {
@@ -52,6 +52,12 @@ export const TOKEN_RECORD: RecordCodec<TokenRecord> = recordCodec({
   read: readToken,
 });
 
+export const CUTOFF_RECORD: RecordCodec<Cutoff> = recordCodec({
+  key: ({ id }) => namedKey(RECORD_KINDS.cutoff, id),
+  write: writeCutoff,
+  read: readCutoff,
+});
+
 // The position in these lists is stored, so new entries go at the end.
 const PERMISSION_TYPES: readonly Permission['type'][] = [
   'read',
@@ -60,7 +66,7 @@ const PERMISSION_TYPES: readonly Permission['type'][] = [
   'admin',
   'keyspace',
 ];
-const CHANGE_TYPES: readonly PolicyChange['type'][] = [
+const CHANGE_TYPES: readonly (PolicyChange['type'] | 'merge-with-cutoffs')[] = [
   'grant-permissions',
   'revoke-permissions',
   'delete-role',
@@ -70,11 +76,13 @@ const CHANGE_TYPES: readonly PolicyChange['type'][] = [
   'create-token',
   'delete-token',
   'merge',
+  'merge-with-cutoffs',
 ];
 
 export function writeChangeRequest(writer: ByteWriter, request: ChangePolicyRequest): ByteWriter {
   const { changeId, baseRevision, wallMs, change } = request;
-  writer.bytes(changeId).u64(baseRevision).u64(wallMs).u8(CHANGE_TYPES.indexOf(change.type));
+  const type = change.type === 'merge' && change.cutoffs ? 'merge-with-cutoffs' : change.type;
+  writer.bytes(changeId).u64(baseRevision).u64(wallMs).u8(CHANGE_TYPES.indexOf(type));
   switch (change.type) {
     case 'grant-permissions':
     case 'revoke-permissions':
@@ -92,7 +100,8 @@ export function writeChangeRequest(writer: ByteWriter, request: ChangePolicyRequ
     case 'merge':
       writeList(writer, change.roles, writeRole);
       writeList(writer, change.users, writeUser);
-      return writeList(writer, change.tokens, writeToken);
+      writeList(writer, change.tokens, writeToken);
+      return change.cutoffs ? writeList(writer, change.cutoffs, writeCutoff) : writer;
     default:
       return unreachable(change);
   }
@@ -123,10 +132,12 @@ function readChange(reader: ByteReader): PolicyChange {
       return { type, token: readToken(reader) };
     case 'delete-token':
       return { type, id: reader.text() };
-    case 'merge': {
+    case 'merge':
+    case 'merge-with-cutoffs': {
       const roles = readList(reader, readRole);
       const users = readList(reader, readUser);
-      return { type, roles, users, tokens: readList(reader, readToken) };
+      const merge = { type: 'merge', roles, users, tokens: readList(reader, readToken) } as const;
+      return type === 'merge' ? merge : { ...merge, cutoffs: readList(reader, readCutoff) };
     }
     default:
       return unreachable(type);
@@ -194,6 +205,14 @@ function readToken(reader: ByteReader): TokenRecord {
     createdAt: reader.u64(),
     expiresAt: reader.u64(),
   };
+}
+
+function writeCutoff(writer: ByteWriter, { id, at }: Cutoff): ByteWriter {
+  return writer.text(id).u64(at);
+}
+
+function readCutoff(reader: ByteReader): Cutoff {
+  return { id: reader.text(), at: reader.u64() };
 }
 
 function readType<Type>(reader: ByteReader, types: readonly Type[]): Type {

@@ -8,6 +8,7 @@ import {
   sampleToken,
 } from '../../../lib/auth/testing/sample-policy.ts';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
+import { CUTOFF_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { CorruptRecordError } from '../../core/storage/checksum.ts';
 import { CHANGE_ID_BYTES, type ChangePolicyRequest, CONFLICT } from '../protocol.ts';
 import { MapDisk } from '../testing/map-disk.ts';
@@ -42,6 +43,11 @@ class Replica {
     return decodeResult(this.#machine.apply({ term: 1, index: 1 }, command, this.disk));
   }
 
+  raise(version: number): void {
+    const command = encodeCommand({ type: 'raise-version', version });
+    this.#machine.apply({ term: 1, index: 1 }, command, this.disk);
+  }
+
   async restart(): Promise<void> {
     this.#machine = new ProphetMachine();
     await this.#machine.load(this.disk);
@@ -65,6 +71,23 @@ test('the records on disk equal the policy in memory after every type of change'
     assert.deepEqual(replica.policy, policy, change.type);
   }
   assert.deepEqual(replica.policy, SAMPLE_POLICY);
+});
+
+test('cutoffs are stored only from the cluster version at which all members know them', async () => {
+  const replica = Replica.withSample();
+  const apply = (change: PolicyChange) => replica.apply({ ...replica.request(change), wallMs: 9 });
+  apply({ type: 'delete-user', name: 'app' });
+  assert.equal('cutoffs' in replica.policy, false);
+  replica.raise(CUTOFF_VERSION);
+  apply({ type: 'delete-user', name: 'system:serviceaccount:a:b' });
+  apply({ type: 'merge', ...EMPTY_POLICY, cutoffs: [{ id: '*', at: 5 }] });
+  const { policy } = replica;
+  assert.deepEqual(
+    policy.cutoffs?.map(({ at }) => at),
+    [5, 9],
+  );
+  await replica.restart();
+  assert.deepEqual(replica.policy, policy);
 });
 
 test('a snapshot replaces the policy instead of merging with it', async () => {

@@ -6,14 +6,17 @@
 //
 // Invariants: the policy in memory equals the records on disk; the revision never decreases.
 
+import { withoutCutoffs } from '../../../lib/auth/certificate-cutoffs.ts';
 import { EMPTY_POLICY, type Policy } from '../../../lib/auth/policy.ts';
 import { applyChange } from '../../../lib/auth/policy-change.ts';
 import { equalBytes } from '../../../lib/kernel/bytes.ts';
+import { CUTOFF_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ApplyBatch } from '../../core/shard/model/state-machine.ts';
 import { CHANGE_ID_BYTES, type ChangePolicyRequest, CONFLICT } from '../protocol.ts';
 import type { CommandResult } from './commands.ts';
 import {
+  CUTOFF_RECORD,
   REVISION_RECORD,
   type RecordCodec,
   ROLE_RECORD,
@@ -30,6 +33,7 @@ const KINDS: readonly (number | undefined)[] = [
   RECORD_KINDS.role,
   RECORD_KINDS.user,
   RECORD_KINDS.token,
+  RECORD_KINDS.cutoff,
 ];
 
 export function isPolicyKey(key: Uint8Array): boolean {
@@ -53,16 +57,18 @@ export class PolicyState {
         .map(({ key, value }) => codec.decode(key, value));
     const [latest] = list(RECORD_KINDS.policyRevision, REVISION_RECORD);
     this.#changeIds = latest?.changeIds ?? [];
+    const cutoffs = list(RECORD_KINDS.cutoff, CUTOFF_RECORD);
     this.#policy = {
       revision: latest?.revision ?? 0,
       roles: list(RECORD_KINDS.role, ROLE_RECORD),
       users: list(RECORD_KINDS.user, USER_RECORD),
       tokens: list(RECORD_KINDS.token, TOKEN_RECORD),
+      ...(cutoffs.length > 0 && { cutoffs }),
     };
   }
 
   /** The value of the result is a revision that includes the change, or CONFLICT. */
-  apply(request: ChangePolicyRequest, batch: ApplyBatch): CommandResult {
+  apply(request: ChangePolicyRequest, batch: ApplyBatch, clusterVersion: number): CommandResult {
     if (request.changeId.length !== CHANGE_ID_BYTES) {
       return { type: 'rejected', code: 'INVALID_ARGUMENT', text: 'The change has no valid id' };
     }
@@ -74,6 +80,8 @@ export class PolicyState {
       if (!(error instanceof MatrixError)) throw error;
       return { type: 'rejected', code: error.code, text: error.text };
     }
+    // A member of an older release deletes a user without a cutoff.
+    if (clusterVersion < CUTOFF_VERSION && next.cutoffs) next = withoutCutoffs(next);
     if (next !== this.#policy) this.#store(next, { changeId: request.changeId, batch });
     return { type: 'done', value: next.revision };
   }
@@ -92,10 +100,11 @@ export class PolicyState {
     next: Policy,
     { changeId, batch }: { readonly changeId: Uint8Array; readonly batch: ApplyBatch },
   ): void {
-    const { roles, users, tokens } = this.#policy;
+    const { roles, users, tokens, cutoffs = [] } = this.#policy;
     writeDifference(batch, { codec: ROLE_RECORD, before: roles, after: next.roles });
     writeDifference(batch, { codec: USER_RECORD, before: users, after: next.users });
     writeDifference(batch, { codec: TOKEN_RECORD, before: tokens, after: next.tokens });
+    writeDifference(batch, { codec: CUTOFF_RECORD, before: cutoffs, after: next.cutoffs ?? [] });
     this.#policy = next;
     this.#changeIds = [changeId, ...this.#changeIds].slice(0, CHANGE_IDS_MAX);
     const record = { revision: next.revision, changeIds: this.#changeIds };

@@ -288,6 +288,10 @@ test('lesson 23: every flipped byte of a record is detected when it is loaded', 
     machine.apply({ type: 'change-policy', change, changeId, baseRevision: at, wallMs: 0 });
   }
   machine.apply({ type: 'drop-keyspace', shardId: 90, name: 'k', generation: 2, revision: 7 });
+  machine.apply({ type: 'raise-version', version: 18 });
+  const change = { type: 'delete-user', name: 'bob' } as const;
+  const changeId = new Uint8Array(16).fill(7);
+  machine.apply({ type: 'change-policy', change, changeId, baseRevision: 7, wallMs: 1 });
   const sound = await disk.list(PROPHET_RANGE);
   const kinds = new Set(sound.map(({ key }) => key[1]));
   assert.deepEqual([...kinds], Object.values(RECORD_KINDS));

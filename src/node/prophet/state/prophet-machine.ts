@@ -183,7 +183,7 @@ export class ProphetMachine implements StateMachine {
       case 'put-membership':
         return this.#putMembership(command.membership, batch);
       case 'change-policy':
-        return this.#policy.apply(command, batch);
+        return this.#policy.apply(command, batch, this.#clusterVersion);
       default:
         return unreachable(command);
     }

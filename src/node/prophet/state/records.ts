@@ -60,6 +60,8 @@ export const RECORD_KINDS = {
   token: 10,
   // This requires cluster version 16, and is defined in catalog-state.ts.
   droppedShard: 11,
+  // This requires cluster version 18, and is defined in policy-records.ts.
+  cutoff: 12,
 } as const;
 
 export const PROPHET_RANGE: KeyRange = {

@@ -15,6 +15,7 @@ import {
   clientUri,
   nodeUri,
 } from '../../../lib/tls/identity.ts';
+import { issueTimeOf } from '../../../lib/tls/issue-time.ts';
 import { isAnchoredIn, presentedChain } from '../../../lib/tls/presented-chain.ts';
 
 export interface ClientCertificateOptions {
@@ -47,7 +48,8 @@ export function checkClientCertificate(
     }
     return isAnchored;
   };
-  return { type: 'proof', method, expiresAt, isTrusted, ...holderOf(check, clusterId) };
+  const issuedAt = issueTimeOf(own);
+  return { type: 'proof', method, issuedAt, expiresAt, isTrusted, ...holderOf(check, clusterId) };
 }
 
 function rejected(reason: string): Denial {

@@ -124,8 +124,8 @@ export class RestoreCoordinator implements RestoreService {
     checkBackupId(backupId);
     const { state } = await this.#send(EMPTY, { call: INSPECT, options });
     requireRestoring(state, backupId);
-    const { roles, users, tokens } = policy;
-    await this.#options.policyAdmin.change({ type: 'merge', roles, users, tokens }, options);
+    const { revision: _, ...items } = policy;
+    await this.#options.policyAdmin.change({ type: 'merge', ...items }, options);
   }
 
   async finish(backupId: string, options: CallOptions): Promise<void> {
