@@ -32,7 +32,7 @@ ${SCENARIO_NAMES.map((name) => `  ${name.padEnd(WIDTH)}${SCENARIOS[name]}`).join
                   and the image of the last release
   --image NAME    test this image (REPOSITORY:VERSION) instead of building one; the cluster must be able to pull it
 
-By default the command creates a kind cluster on this machine. That needs Go 1.26, and either root on Debian or
+By default the command creates a kind cluster on this machine. That needs Go 1.27, and either root on Debian or
 Docker, debootstrap and jq. If KUBECONFIG is set, it uses that cluster with --image, and skips the scenarios
 that stop, drain or dial Nodes, or install a release or a StorageClass.
 

@@ -5,7 +5,7 @@ import { runStorageTests } from './kubernetes.ts';
 const VERSION = 'v0.37.2';
 /** With the versions after the first two, the build shares its packages with that of helm. */
 const REQUIREMENTS = `
-go 1.26.0
+go 1.27.0
 
 require (
 	k8s.io/apiserver ${VERSION}

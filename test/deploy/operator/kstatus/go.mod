@@ -1,6 +1,6 @@
 module matrixkv/test/deploy/kstatus
 
-go 1.26
+go 1.27.0
 
 require sigs.k8s.io/cli-utils v0.37.2
 

@@ -1,6 +1,6 @@
 module matrixkv.io/e2e/kube
 
-go 1.26
+go 1.27.0
 
 godebug default=go1.24
 
