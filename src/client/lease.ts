@@ -196,7 +196,7 @@ class HeldLease implements Lease {
     this.#isKeptAlive = true;
     const { clock, limits } = this.#ports;
     const attemptTimeoutMs = Math.min(limits.attemptTimeoutMs, this.ttlMs / ATTEMPTS_PER_TTL);
-    for (let failures = 0; ; ) {
+    for (let failures = 0; ;) {
       const dueAt = this.#sentAt + this.ttlMs / RENEWALS_PER_TTL;
       await sleep(clock, Math.max(0, dueAt - clock.now()), this.#task.signal);
       if (this.signal.aborted) return;

@@ -38,7 +38,7 @@ export function assessGroups(
   const survivors = survivorsByShard(reports);
   let groups = new Map<ShardId, Group>();
   // Iterate to a fixed point: a pending split happens only if the parent group can elect a leader.
-  for (let electable = -1; ; ) {
+  for (let electable = -1; ;) {
     const before = groups;
     groups = new Map();
     for (const [shardId, members] of survivors) {

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { versionFloorAt } from '../lib/api/kv/version-floor.ts';
 import { compareBytes, EMPTY, type KeyRange, utf8, view } from '../lib/kernel/bytes.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
@@ -219,10 +219,10 @@ describe('the assignment of key ranges', () => {
     assert.deepEqual(shown(plan(reports, 'n3 n4', true)), ['5 from n1: m-', 'empty on n1: -m']);
   });
 
-  test('every key belongs to exactly one shard afterwards, for any survivors', () => {
+  test('every key belongs to exactly one shard afterwards, for any survivors', async () => {
     const key = fc.constantFrom('', 'a', 'b', 'c', 'd', 'e', 'f');
     const piece = fc.record({ start: key, end: key, generation: fc.integer({ min: 1, max: 4 }) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(piece, { maxLength: 8 }), (pieces) => {
         const helpless = pieces
           .filter(({ start, end }) => end === '' || start < end)

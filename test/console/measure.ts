@@ -57,7 +57,7 @@ function measureFrames(page: Page): Promise<number[]> {
       const { left, top, width } = canvas.getBoundingClientRect();
       const intervals: number[] = [];
       const start = await new Promise(requestAnimationFrame);
-      for (let last = start; last - start < durationMs; ) {
+      for (let last = start; last - start < durationMs;) {
         const position = { clientX: left + ((intervals.length * 5) % width), clientY: top + 10 };
         canvas.dispatchEvent(new MouseEvent('mousemove', position));
         const now = await new Promise(requestAnimationFrame);

@@ -2,7 +2,7 @@
 // protobuf's length checks, whereas this delivers a term of 2^53 - 1 or a name with a lone
 // surrogate to the code that uses it.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { MessageCodec } from '../../src/lib/wire/protobuf/message-codec.ts';
 import { mutatedBytes } from './mutations.ts';
 

@@ -2,7 +2,7 @@
 // noise at the first byte, whereas a sample with a truncation, a repetition or an extreme number
 // reaches deep code paths. Mutations work on lists of units, which are bytes or characters.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Changes one list of units into another. */
 type Mutation = (units: readonly number[]) => readonly number[];

@@ -1,7 +1,7 @@
 // Runs one round of one target, with all inputs generated from one seed. A failing input is shrunk
 // to the fewest mutations that still reproduce the failure.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Target } from './target.ts';
 
 export interface Finding {
@@ -18,15 +18,20 @@ const ROUND_MS_MAX = 90_000;
 export async function runRound(target: Target, seed: number): Promise<Finding | undefined> {
   const trial = await target.open();
   try {
-    const property = fc.asyncProperty(target.input, async (input) => trial.take(input));
-    const result = await fc.check(property, {
+    const property = fc.property(target.input, async (input) => trial.take(input));
+    let finding: Finding | undefined;
+    const report = ({ failed, counterexample, errorInstance }: fc.RunDetails<[unknown]>): void => {
+      if (!failed) return;
+      const input = counterexample === null ? 'none' : target.show(counterexample[0]);
+      finding = { target: target.name, seed, input, error: errorInstance };
+    };
+    await fc.assert(property, {
       seed,
       numRuns: target.runs,
-      interruptAfterTimeLimit: ROUND_MS_MAX,
+      noDefaultPlugins: true,
+      plugins: [fc.interruptAfterTimeLimit(ROUND_MS_MAX), () => ({ onAllRunsComplete: report })],
     });
-    if (!result.failed) return undefined;
-    const input = result.counterexample === null ? 'none' : target.show(result.counterexample[0]);
-    return { target: target.name, seed, input, error: result.errorInstance };
+    return finding;
   } finally {
     await trial.close?.();
   }

@@ -101,7 +101,7 @@ function bytesOf(message: Uint8Array, field: number): Uint8Array[] {
 
 function valuesOf(message: Uint8Array, field: number): BinaryReader[] {
   const values: BinaryReader[] = [];
-  for (const reader = new BinaryReader(message); reader.pos < reader.len; ) {
+  for (const reader = new BinaryReader(message); reader.pos < reader.len;) {
     const [number, type] = reader.tag();
     const value = reader.skip(type);
     if (number === field) values.push(new BinaryReader(value));

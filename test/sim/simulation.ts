@@ -98,8 +98,7 @@ export interface ActorContext extends RunSeen {
 
 /** The result of a disk check. `wrong` fails the run immediately, `unfinished` after a timeout. */
 export type Inspection =
-  | { readonly type: 'good' }
-  | { readonly type: 'unfinished' | 'wrong'; readonly reason: string };
+  { readonly type: 'good' } | { readonly type: 'unfinished' | 'wrong'; readonly reason: string };
 
 export type Inspect = (disks: ReadonlyMap<string, Engine>) => Promise<Inspection>;
 

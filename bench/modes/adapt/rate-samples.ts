@@ -36,7 +36,7 @@ export async function sampleRates(url: string, end: Promise<unknown>): Promise<R
     return { requests, atMs: performance.now() };
   };
   const samples: RateSample[] = [];
-  for (let last = await read(); ; ) {
+  for (let last = await read(); ;) {
     await pause(SAMPLE_MS);
     const next = await read();
     if (hasEnded) return samples;

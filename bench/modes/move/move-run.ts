@@ -195,7 +195,7 @@ async function measureFollowing(
       covered = await readCovered();
       base ||= covered;
     }
-    for (const end = performance.now() + seconds * 1000; performance.now() < end; ) {
+    for (const end = performance.now() + seconds * 1000; performance.now() < end;) {
       const known = covered;
       // Until this listing has ended, the location may have had no more than the previous one.
       covered = await readCovered();

@@ -81,7 +81,7 @@ export async function createShards(
   nodes: PlainNodes,
   { shards, progress, stop }: Wanted & { readonly progress: Progress },
 ): Promise<void> {
-  for (let made = 1; made < shards; ) {
+  for (let made = 1; made < shards;) {
     progress.step(`${made} of ${shards} shards created`);
     const next = Math.min(made + PORTION, shards);
     await addShards(nodes, { from: made, to: next }, stop);

@@ -76,7 +76,7 @@ async function* changesAfter(
     using _timer = setInterval(askForProgress, PROGRESS_MS);
     return await stream.next();
   };
-  for (let found: KeyspaceKey[] = []; ; ) {
+  for (let found: KeyspaceKey[] = []; ;) {
     const response = await next();
     if (response.canceled) throw cancellation(response);
     found = found.concat(response.events.map(({ kv }) => must(kv, 'An event must have a key')));

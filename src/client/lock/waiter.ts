@@ -64,7 +64,7 @@ export class Waiter {
   }
 
   async acquire(): Promise<Lock> {
-    for (let failures = 0; this.#task.reason === undefined; ) {
+    for (let failures = 0; this.#task.reason === undefined;) {
       try {
         if (!this.#member.admission.isOpen) await this.#awaitAdmission();
         const lock = await (this.#claim.mayWait ? this.#round() : this.#tryOnce());

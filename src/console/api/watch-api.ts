@@ -55,7 +55,7 @@ async function* readLines(path: string, signal: AbortSignal): AsyncGenerator<str
     const { body } = await send(path, {}, connection.signal);
     const reader = body?.pipeThrough(new TextDecoderStream()).getReader();
     let rest = '';
-    for (let length = 0; reader && length < STREAM_LENGTH_MAX; ) {
+    for (let length = 0; reader && length < STREAM_LENGTH_MAX;) {
       const { value } = await reader.read().catch(() => {
         throw unreachable({});
       });

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8 } from './bytes.ts';
 import { bytesOfDraft, draftOf } from './draft.ts';
 
-test('a draft has no carriage return for a textarea to change, and restores its value', () => {
+test('a draft has no carriage return for a textarea to change, and restores its value', async () => {
   const texts = fc.string({ unit: fc.constantFrom('a', '\r', '\n', '\r\n', '\ufeff', '\0') });
   const values = fc.oneof(fc.uint8Array(), texts.map(utf8)).map((value) => Uint8Array.from(value));
-  fc.assert(
+  await fc.assert(
     fc.property(values, (value) => {
       assert.ok(!draftOf(value).text.includes('\r'));
       assert.deepEqual(bytesOfDraft(draftOf(value)), value);

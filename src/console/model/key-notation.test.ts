@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8 } from './bytes.ts';
 import { formatKey, parseKey } from './key-notation.ts';
 
@@ -13,13 +13,13 @@ test('formatKey() escapes what would be invisible or ambiguous', () => {
   assert.equal(formatKey(Uint8Array.of(0xc3, 0x41, 0xed, 0xa0, 0x80)), '\\xC3A\\xED\\xA0\\x80');
 });
 
-test('parseKey() restores any key from its notation', () => {
+test('parseKey() restores any key from its notation', async () => {
   const texts = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc.string({ unit: fc.constantFrom(...'\\x41 ') }),
   );
   const keys = fc.oneof(fc.uint8Array(), texts.map(utf8)).map((key) => Uint8Array.from(key));
-  fc.assert(fc.property(keys, (key) => assert.deepEqual(parseKey(formatKey(key)), key)));
+  await fc.assert(fc.property(keys, (key) => assert.deepEqual(parseKey(formatKey(key)), key)));
 });
 
 test('parseKey() rejects a stray backslash and an unpaired surrogate', () => {

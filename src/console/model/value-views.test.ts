@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8 } from './bytes.ts';
 import { hexDump, jsonSpans, type Span, textSpans } from './value-views.ts';
 
@@ -12,8 +12,8 @@ test('textSpans() escapes invisible characters except tabs and line feeds', () =
   assert.equal(joined(textSpans('\ufeffa\t\0\r\n\u202e')), '\\u{FEFF}a\t\\x00\\r\n\\u{202E}');
 });
 
-test('jsonSpans() indents like JSON.stringify()', () => {
-  fc.assert(
+test('jsonSpans() indents like JSON.stringify()', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       assert.equal(joined(jsonSpans(JSON.stringify(value))), JSON.stringify(value, null, 2));
     }),

@@ -18,10 +18,7 @@ export type Permission =
  * `read-or-write` is for a request whose content decides which one it needs.
  */
 export type Requirement =
-  | 'none'
-  | 'authenticated'
-  | 'read-or-write'
-  | Exclude<Permission['type'], 'keyspace'>;
+  'none' | 'authenticated' | 'read-or-write' | Exclude<Permission['type'], 'keyspace'>;
 
 export interface Role {
   readonly name: string;

@@ -27,7 +27,7 @@ export class StreamedUsers {
   #keptUntil = 0;
 
   add(bytes: Uint8Array): void {
-    for (let done = 0; done < bytes.length; ) {
+    for (let done = 0; done < bytes.length;) {
       const part = bytes.subarray(done, done + WINDOW_BYTES - this.#filled);
       this.#window.set(part, this.#filled);
       this.#filled += part.length;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteArena } from './byte-arena.ts';
 
-test('copies keep their contents, and the newest retain little more than their size', () => {
+test('copies keep their contents, and the newest retain little more than their size', async () => {
   const lengths = fc.array(fc.nat(1_500), { maxLength: 200, size: 'max' });
-  fc.assert(
+  await fc.assert(
     fc.property(lengths, fc.nat(100), (sizes, released) => {
       const arena = new ByteArena();
       const originals = sizes.map((size, at) => Buffer.alloc(size, at));

@@ -65,8 +65,7 @@ export function checkNodeIdentity(
 }
 
 export type ClientCheck =
-  | NodeCheck
-  | { readonly type: 'client'; readonly identity: ClientIdentity };
+  NodeCheck | { readonly type: 'client'; readonly identity: ClientIdentity };
 
 /** Like `checkNodeIdentity`, for a client. A node's certificate is valid for a client too. */
 export function checkClientIdentity(

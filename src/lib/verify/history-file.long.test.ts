@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MatrixError } from '../kernel/errors.ts';
 import { SeededRandom } from '../kernel/random.ts';
 import type { Action, Ending, Operation, Precondition } from './history.ts';
@@ -79,7 +79,7 @@ function bare({ id: _id, start: _start, end: _end, ...rest }: Operation): object
 }
 
 describe('a history in a file', () => {
-  test('round-trips, with one operation per line', () => {
+  test('round-trips, with one operation per line', async () => {
     const property = fc.property(fc.array(operation, { maxLength: 8 }), (operations) => {
       const lines = [headerLine(), ...operations.map(operationLine)];
       for (const line of lines) assert.doesNotMatch(line, /[\n\r]/);
@@ -87,10 +87,10 @@ describe('a history in a file', () => {
       assert.deepEqual(back.map(bare), operations.map(bare));
       assert.deepEqual(back.map(operationLine), operations.map(operationLine));
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
-  test('preserves the real-time order, and treats equal times as concurrent', () => {
+  test('preserves the real-time order, and treats equal times as concurrent', async () => {
     const property = fc.property(fc.array(operation, { maxLength: 8 }), (operations) => {
       const back = readLines([headerLine(), ...operations.map(operationLine)]);
       const positions = back.flatMap(({ start, end }) =>
@@ -104,7 +104,7 @@ describe('a history in a file', () => {
         }
       }
     });
-    fc.assert(property, { numRuns: 500 });
+    await fc.assert(property, { numRuns: 500 });
   });
 
   test('gets the same verdict as in memory', () => {
@@ -215,7 +215,7 @@ describe('an invalid history is rejected with the line and the reason', () => {
     assert.throws(() => readLines([]), /it is empty/);
   });
 
-  test('arbitrary text is either parsed or rejected', () => {
+  test('arbitrary text is either parsed or rejected', async () => {
     const json = fc.oneof(
       fc.json(),
       fc.string(),
@@ -228,6 +228,6 @@ describe('an invalid history is rejected with the line and the reason', () => {
         assert.ok(error instanceof MatrixError, String(error));
       }
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });

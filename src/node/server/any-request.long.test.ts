@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Agent, METHODS, request } from 'node:http';
 import { after, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ERROR_CODES } from '../../lib/kernel/errors.ts';
 import { startTestServer } from './testing/memory-services.ts';
 
@@ -109,7 +109,7 @@ test('any request gets a success or a JSON error, and the server keeps running',
   const { server } = await startTestServer();
   const anything = fc.record({ method, path, headers, body });
   await fc.assert(
-    fc.asyncProperty(anything, async (sent) => {
+    fc.property(anything, async (sent) => {
       const answer = await send(server.port, sent);
       assert.notEqual(answer.status, 500);
       if (answer.status < 400 || sent.method === 'HEAD') return;
@@ -130,7 +130,7 @@ test('any value under any key is read back byte for byte', async () => {
   const { server } = await startTestServer();
   const key = fc.uint8Array({ minLength: 1, maxLength: 40 });
   await fc.assert(
-    fc.asyncProperty(key, fc.uint8Array({ maxLength: 300 }), async (name, value) => {
+    fc.property(key, fc.uint8Array({ maxLength: 300 }), async (name, value) => {
       const hex = Buffer.from(name).toString('hex');
       const keyPath = `/v1/kv/${hex.replaceAll(/../g, '%$&')}`;
       const put = { method: 'PUT', path: keyPath, headers: {}, body: value };

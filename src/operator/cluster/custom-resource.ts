@@ -79,13 +79,7 @@ export interface ComponentStatus {
 }
 
 export type OperationType =
-  | 'ScaleIn'
-  | 'Upgrade'
-  | 'Replace'
-  | 'MoveVolume'
-  | 'AddMember'
-  | 'RemoveMember'
-  | 'ReplaceMember';
+  'ScaleIn' | 'Upgrade' | 'Replace' | 'MoveVolume' | 'AddMember' | 'RemoveMember' | 'ReplaceMember';
 
 /** The operation in progress. The operator resumes it after a restart. */
 export interface Operation {

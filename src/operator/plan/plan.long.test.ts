@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { formatTime } from '../../lib/kernel/clock.ts';
 import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import type { StoreState } from '../cluster/custom-resource.ts';
@@ -221,7 +221,7 @@ test('volumes grow in any state of the cluster, and a mistyped size can be rever
   assert.equal(describeActions(corrected).length, 7);
 });
 
-test('lesson 13: in any state, at most one action is disruptive, and no volume of a live store is deleted', () => {
+test('lesson 13: in any state, at most one action is disruptive, and no volume of a live store is deleted', async () => {
   const pod: fc.Arbitrary<PodFacts> = fc.record(
     {
       isReady: fc.boolean(),
@@ -245,7 +245,7 @@ test('lesson 13: in any state, at most one action is disruptive, and no volume o
     replicas: fc.integer({ min: 3, max: 6 }),
     downMs: fc.integer({ min: 0, max: 60 * MINUTE }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(facts, (drawn) => {
       const stores = drawn.states.map((state, n) => storeFacts(n + 1, `demo-data-${n}`, { state }));
       const world = worldOf({

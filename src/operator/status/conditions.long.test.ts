@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { must } from '../../lib/kernel/assert.ts';
 import type { ClusterCondition, StoreState } from '../cluster/custom-resource.ts';
 import type { StatefulSet } from '../kube/objects.ts';
@@ -156,9 +156,9 @@ function check(world: World, conditions: readonly ClusterCondition[], hasServed:
   );
 }
 
-test('conditions contradict neither each other nor the observed state, in any sequence of states', () => {
+test('conditions contradict neither each other nor the observed state, in any sequence of states', async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(FACTS, { minLength: 1, maxLength: 4 }), (history) => {
       let previous: World['cluster']['status'];
       let hasServed = false;

@@ -21,8 +21,7 @@ const PROBE_ERROR_MS_MAX = 60_000;
 
 /** The library, or the reason why it is unavailable. */
 export type PreloadOrReason =
-  | { readonly preload: Preload }
-  | { readonly preload: undefined; readonly reason: string };
+  { readonly preload: Preload } | { readonly preload: undefined; readonly reason: string };
 
 interface Control {
   readonly path: string;

@@ -74,7 +74,7 @@ export class QueueLoad {
 
   async #pages(path: string, method: 'GET' | 'DELETE'): Promise<readonly JsonObject[]> {
     const pages: JsonObject[] = [];
-    for (let query = ''; ; ) {
+    for (let query = ''; ;) {
       const page = parseObject((await this.#call(path + query, { method })) ?? '{}');
       pages.push(page);
       if (page['next'] === undefined) return pages;

@@ -46,7 +46,7 @@ async function start(nodes: PlainNodes) {
   };
   const assertContent = async (name: string): Promise<void> => {
     const keys: KeyspaceKey[] = [];
-    for (let after: KeyspaceCursor | undefined, isLast = false; !isLast; ) {
+    for (let after: KeyspaceCursor | undefined, isLast = false; !isLast;) {
       const page = await keyspaces.read({ name, after }, limit());
       keys.push(...page.keys);
       after = { revision: page.revision, lastKey: keys.at(-1)?.key ?? EMPTY };

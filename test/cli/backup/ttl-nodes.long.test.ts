@@ -32,7 +32,7 @@ function grant(cluster: SnapshotCluster) {
 async function ttlsIn(cluster: SnapshotCluster, { id, shards }: ClusterSnapshot) {
   const ttls: Record<string, number> = {};
   for (const { shardId, start: first, storeIds } of shards) {
-    for (let start = first, hasMore = true; hasMore; ) {
+    for (let start = first, hasMore = true; hasMore;) {
       const { node, context } = cluster.at('n1');
       const request = { id, shardId, storeId: storeIds[0] ?? 0, start };
       const page = await cluster.nodes.settle(node.snapshots.read(request, context));

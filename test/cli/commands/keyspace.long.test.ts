@@ -67,7 +67,7 @@ async function fails(args: readonly string[], exitCode: number, reason: RegExp):
 async function contentOf(name: string) {
   const service = httpKeyspaceService({ endpoints: [node.url] });
   const keys: KeyspaceKey[] = [];
-  for (let cursor: KeyspaceCursor | undefined; ; ) {
+  for (let cursor: KeyspaceCursor | undefined; ;) {
     const page = await service.read({ name, after: cursor }, soon());
     keys.push(...page.keys);
     const lastKey = keys.at(-1)?.key;

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ENTRY_JSON_BYTES_MAX } from '../../../src/cli/import-export/entry-json.ts';
 import { JsonLinesReader } from '../../../src/cli/import-export/json-lines.ts';
 import { toMapKey, utf8 } from '../../../src/lib/kernel/bytes.ts';
@@ -66,7 +66,7 @@ test('any text survives in a JSON document, however it is escaped and cut', asyn
     json.replaceAll(/[^ -~]/g, (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`);
   const chunk = fc.integer({ min: 1, max: 99 });
   await fc.assert(
-    fc.asyncProperty(items, fc.boolean(), chunk, async (list, isEscaped, chunkBytes) => {
+    fc.property(items, fc.boolean(), chunk, async (list, isEscaped, chunkBytes) => {
       const json = JSON.stringify({ items: list });
       const entries = list.map(({ key, value }) => [raw(key), raw(value)]);
       const read = await readInput(isEscaped ? escapeAll(json) : json, { chunkBytes });

@@ -22,7 +22,7 @@ const VERSIONS_ABOVE = 2 ** 40;
 
 async function scanAll(url: string): Promise<Content> {
   const items: Content[number][] = [];
-  for (let query = ''; ; ) {
+  for (let query = ''; ;) {
     const response = await fetch(`${url}/v1/kv?limit=1000&encoding=base64${query}`);
     const page = (await response.json()) as { items: Content; next?: string };
     items.push(...page.items);

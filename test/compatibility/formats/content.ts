@@ -20,7 +20,7 @@ export type Content = readonly {
 
 export async function contentOf(url: string): Promise<Content> {
   const content: Content[number][] = [];
-  for (let query = ''; ; ) {
+  for (let query = ''; ;) {
     const response = await fetch(`${url}/v1/kv?limit=1000${query}`);
     const { items, next } = (await response.json()) as {
       items: (Content[number] & { ttlMs?: number })[];

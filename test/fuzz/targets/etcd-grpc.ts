@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MessageQueue } from '../../../src/lib/grpc-server/message-queue.ts';
 import { StatusError } from '../../../src/lib/grpc-server/status.ts';
 import { toHex, view } from '../../../src/lib/kernel/bytes.ts';
@@ -90,7 +90,7 @@ async function read({ bytes, encoding, sizes }: Input): Promise<readonly string[
 /** Reads the same from all bytes at once. */
 function expectedOf({ bytes, encoding }: Input): readonly string[] {
   const results: string[] = [];
-  for (let rest = view(bytes); rest.length > 0; ) {
+  for (let rest = view(bytes); rest.length > 0;) {
     const end = 5 + (rest.length < 5 ? 0 : rest.readUInt32BE(1));
     if (end > Math.min(rest.length, 5 + BYTES_MAX)) return [...results, REJECTED];
     const body = rest.subarray(5, end);

@@ -1,6 +1,6 @@
 // Fuzzes the reader of etcd's files. A member's file has no hash, so changes reach all its checks.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { EtcdSnapshotReader } from '../../../src/lib/etcd-snapshot/snapshot-reader.ts';
 import { fileOf, memberFile } from '../../../src/lib/etcd-snapshot/testing/sample-files.ts';
 import { bytesDecoder, isDecodeError } from '../decoder.ts';

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import type { ErrorCode } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Call } from '../../../src/lib/grpc-server/call.ts';
 import { uint32s } from '../../../src/lib/grpc-server/http2/frame-writer.ts';
 import { encodeFields, HpackDecoder } from '../../../src/lib/grpc-server/http2/hpack.ts';

@@ -55,7 +55,7 @@ function readSegment(bytes: Uint8Array): unknown {
   const { salt = SALT } = decodeHeader(bytes) ?? {};
   const sequences: number[] = [];
   let at = RECORDS_AT;
-  for (let record = recordAt(bytes, at, salt); record !== undefined; ) {
+  for (let record = recordAt(bytes, at, salt); record !== undefined;) {
     sequences.push(record.sequence);
     at = record.end;
     record = recordAt(bytes, at, salt);

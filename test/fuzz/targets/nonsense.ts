@@ -1,7 +1,7 @@
 // One node of the cluster temporarily sends its real calls and responses with mutated fields. Its
 // Raft messages stay unchanged, because Raft trusts its members.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   ExchangeRequest,
   type ExchangeRequestInit,

@@ -3,7 +3,7 @@
 // block one for long, or cause unbounded growth.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { ExchangeRequest } from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import type { LinkEvents } from '../../../src/lib/wire/streams/link.ts';

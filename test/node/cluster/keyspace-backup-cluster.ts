@@ -83,7 +83,7 @@ export async function startBackups(
 
   async function contentOf(name: string) {
     const keys: KeyspaceKey[] = [];
-    for (let page = await keyspaces.read({ name }, limit()); ; ) {
+    for (let page = await keyspaces.read({ name }, limit()); ;) {
       keys.push(...page.keys);
       if (page.isLast) break;
       const after = { revision: page.revision, lastKey: keys.at(-1)?.key ?? EMPTY };

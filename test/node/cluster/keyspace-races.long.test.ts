@@ -49,7 +49,7 @@ test('transactions, scans and a watch stay exact during the split for the first 
   const scan = (reverse: boolean) =>
     repeat('n2', async (kv, context) => {
       const found: string[] = [];
-      for (let range: typeof EVERYTHING | undefined = EVERYTHING; range !== undefined; ) {
+      for (let range: typeof EVERYTHING | undefined = EVERYTHING; range !== undefined;) {
         const page = await kv.scan({ ...range, limit: 10, reverse, keysOnly: true }, context);
         found.push(...page.items.map(({ key }) => textOf(key)));
         range = page.next && { ...EVERYTHING, [reverse ? 'end' : 'start']: page.next };

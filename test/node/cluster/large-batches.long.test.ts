@@ -21,7 +21,7 @@ test('a full batch across shards is written, read and watched', async () => {
   assert.ok((await cluster.settle(client.batch(writes))).applied);
   const items = await cluster.settle(client.getMany(KEYS, { atomic: true }));
   assert.equal(items.filter((item) => item?.ttlMs !== undefined).length, KEYS.length);
-  for (let events = 0; events !== KEYS.length; ) {
+  for (let events = 0; events !== KEYS.length;) {
     const result = await call((kv, context) => kv.watch({ ...watch, token }, context));
     assert.notEqual(result.events.length, 0);
     events += result.events.length;

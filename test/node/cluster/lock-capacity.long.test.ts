@@ -18,7 +18,7 @@ for (const [supportedVersion, clients] of [
 test('a full lock table is named in the error, and stuck range locks leave room', async () => {
   const { cluster, transact, measure, cutFirstShard } = await start();
   await cutFirstShard();
-  times(16, () => transact({ primary: 'a' }));
+  void times(16, () => transact({ primary: 'a' }));
   await cluster.run(200);
   await assert.rejects(cluster.settle(transact({ timeoutMs: 1000 })), (error: MatrixError) => {
     assert.match(error.message, /too many transactions/);

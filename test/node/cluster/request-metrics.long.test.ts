@@ -136,7 +136,7 @@ const WATCHERS: Readonly<Record<string, (url: string) => Promise<unknown>>> = {
   async grpc(url) {
     const client = new Client(new URL(url).host, credentials.createInsecure());
     try {
-      for (const watch = openGrpcWatch(client, {}); ; ) await watch.next();
+      for (const watch = openGrpcWatch(client, {}); ;) await watch.next();
     } finally {
       client.close();
     }

@@ -144,7 +144,7 @@ export class World {
 
   /** Lets the tenants work. The second is idle for long stretches. */
   async work(durationMs: number): Promise<void> {
-    for (const end = this.now() + durationMs; this.now() < end; ) {
+    for (const end = this.now() + durationMs; this.now() < end;) {
       await this.etcd.cluster.run(Math.min(this.random.below(1500), end - this.now()));
       const tenant = this.random.below(12) === 0 ? 'b' : 'a';
       await (this.random.below(8) === 0 ? this.#configure(tenant) : this.write(tenant));

@@ -55,7 +55,7 @@ async function run(world: World): Promise<string> {
   const outcomes: Outcome[] = [];
   await world.work(2 * RECOVERY_MS);
   const first = [...world.store.objects.keys()].filter((name) => !name.startsWith('chunks/'));
-  for (const left = [...FAULTS]; left.length > 0; ) {
+  for (const left = [...FAULTS]; left.length > 0;) {
     const [fault] = left.splice(world.random.below(left.length), 1);
     await must(fault, 'A fault must be left')(world);
     await checkNewest(world, world.oneOf(TENANTS));

@@ -125,7 +125,7 @@ export class SnapshotCluster {
     const content: Content = {};
     for (const { shardId, start: first, storeIds } of shards) {
       const storeId = chosen ?? storeIds[0] ?? 0;
-      for (let start = first, hasMore = true; hasMore; ) {
+      for (let start = first, hasMore = true; hasMore;) {
         const { node, context } = this.at(name);
         const read = node.snapshots.read({ id, shardId, storeId, start }, context);
         const page = await this.nodes.settle(read);

@@ -230,7 +230,7 @@ test('an unreachable shard does not block a neighbour that has the same position
 test('the events of other shards do not hide an unreachable shard, and still arrive', async () => {
   const { cluster, poll } = await startWithUnreachableShard();
   const outcomes = [];
-  for (const end = cluster.scheduler.now() + 40_000; cluster.scheduler.now() < end; ) {
+  for (const end = cluster.scheduler.now() + 40_000; cluster.scheduler.now() < end;) {
     await cluster.write('n3', 'b', 'x');
     outcomes.push(
       await poll().then(

@@ -193,7 +193,7 @@ export class ModelRun {
     const present = indexes.filter((index) => model[index] !== undefined);
     const expected = (reverse ? present.reverse() : present).values();
     const what = open === undefined ? 'scan' : 'snapshot scan';
-    for (let range = rangeOf(span), hasMore = true; hasMore; ) {
+    for (let range = rangeOf(span), hasMore = true; hasMore;) {
       const found = await this.#engine.scan({ ...range, ...options });
       for (const { key, value } of found.entries) {
         const index = expected.next().value ?? -1;

@@ -36,7 +36,7 @@ export class PowerlessFiles implements LogFiles {
     const bytes = Buffer.concat(parts);
     if (at + bytes.length > content.length) throw new Error('Written beyond the end of a file');
     const isWhole = this.spend();
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const to = Math.min(bytes.length, from + SECTOR_BYTES - ((at + from) % SECTOR_BYTES));
       if (isWhole || this.#random.below(2) === 0) bytes.copy(content, at + from, from, to);
       from = to;

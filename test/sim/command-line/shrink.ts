@@ -50,9 +50,9 @@ async function fewerFaults(
 ): Promise<void> {
   let kept = faults;
   if (kept.length > 0 && (await keep([]))) return;
-  for (let size = Math.ceil(kept.length / 2); size >= 1; ) {
+  for (let size = Math.ceil(kept.length / 2); size >= 1;) {
     const before = kept.length;
-    for (let at = 0; at < kept.length; ) {
+    for (let at = 0; at < kept.length;) {
       const rest = [...kept.slice(0, at), ...kept.slice(at + size)];
       if (rest.length > 0 && (await keep(rest))) kept = rest;
       else at += size;

@@ -93,7 +93,7 @@ export class SimulatedFiles implements LogFiles {
 }
 
 function* sectors(at: number, bytes: number): Generator<{ from: number; to: number }> {
-  for (let from = 0; from < bytes; ) {
+  for (let from = 0; from < bytes;) {
     const to = Math.min(bytes, from + SECTOR_BYTES - ((at + from) % SECTOR_BYTES));
     yield { from, to };
     from = to;

@@ -103,7 +103,7 @@ function sourceOf({ name, keyspaces: { service, limit } }: Copy<EtcdClient>): Se
       return (await service.leases(name, limit())).filter(({ id }) => wanted.has(id));
     },
     async *pages() {
-      for (let after: KeyspaceCursor | undefined; ; ) {
+      for (let after: KeyspaceCursor | undefined; ;) {
         const page = await service.read({ name, after }, limit());
         yield page;
         const last = page.keys.at(-1);

@@ -134,7 +134,7 @@ export function explainUsers(error: unknown, source: string): unknown {
 function readerOf(descriptor: number, size: number): EtcdSnapshotReader {
   const read = (offset: number, bytes: Buffer): Buffer => {
     const { length } = bytes;
-    for (let done = 0; done < length; ) {
+    for (let done = 0; done < length;) {
       const count = readSync(descriptor, bytes, done, length - done, offset + done);
       if (count === 0) throw truncated();
       done += count;

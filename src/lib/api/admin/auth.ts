@@ -45,8 +45,7 @@ export const CALLER = {
 };
 /** `GET /v1/auth/whoami`. */
 export type Identity =
-  | { readonly authEnabled: false }
-  | ({ readonly authEnabled: true } & JsonOf<typeof CALLER>);
+  { readonly authEnabled: false } | ({ readonly authEnabled: true } & JsonOf<typeof CALLER>);
 
 /** The items of `GET /v1/auth/users`, `roles` and `tokens`. */
 export const USER = { name: stringIn, roles: stringsIn };

@@ -176,7 +176,7 @@ async function* readKeys(
 ): AsyncIterable<ChunkContent> {
   const chunker = chunkerFor(copy);
   try {
-    for (let page = first; ; ) {
+    for (let page = first; ;) {
       for (const { lease } of page.keys) {
         if (lease !== 0n && !ttls.has(lease)) ttls.set(lease, ENDED_LEASE_TTL_SECONDS);
       }

@@ -69,7 +69,7 @@ async function* readChunks(copy: Copy, shard: ClusterSnapshotShard): AsyncIterab
   const reader = new ShardReader(copy, { snapshotId: lease.snapshot.id, shard });
   const chunker = new Chunker({ range: shard, chunkBytes, seed: key?.boundarySeed ?? 0 });
   try {
-    for (let hasMore = true; hasMore; ) {
+    for (let hasMore = true; hasMore;) {
       const page = await reader.read(chunker.nextKey);
       hasMore = page.hasMore;
       if (hasMore && page.entries.length === 0) throw new DecodeError('it is empty');

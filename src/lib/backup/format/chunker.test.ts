@@ -19,7 +19,7 @@ function entriesWith(count: number, valueBytes: () => number): Entry[] {
 function chunksOf(entries: readonly Entry[], random: Random, seed = 0): ChunkContent[] {
   const chunker = new Chunker({ range: ALL_KEYS, chunkBytes: CHUNK_BYTES, seed });
   const chunks: ChunkContent[] = [];
-  for (let at = 0; at < entries.length; ) {
+  for (let at = 0; at < entries.length;) {
     const end = at + random.below(200);
     chunks.push(...chunker.add(encodeEntries(entries.slice(at, end))));
     at = end;

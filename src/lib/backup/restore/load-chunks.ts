@@ -89,7 +89,7 @@ function* requestsFor(content: Uint8Array): Iterable<Uint8Array> {
 
 async function countKeys(load: Load, { start, end }: KeyRange): Promise<number> {
   let total = 0;
-  for (let next: Uint8Array | undefined = start; next !== undefined; ) {
+  for (let next: Uint8Array | undefined = start; next !== undefined;) {
     const range: KeyRange = { start: next, end };
     const result = await callWithRetries(load, {
       action: 'count the restored keys',

@@ -59,7 +59,7 @@ export async function findExpired(
   await forEachConcurrently(tasks, async ({ bases, windowStart, deletedAt = Infinity }) => {
     const before = bases.filter(({ followedMs }) => followedMs <= windowStart);
     // The start of the window is restored from the last intact backup before it.
-    for (let needed = deletedAt > windowStart; needed; ) {
+    for (let needed = deletedAt > windowStart; needed;) {
       const last = before.pop();
       needed = last !== undefined && before.length > 0 && !(await canReplace(last, before));
     }

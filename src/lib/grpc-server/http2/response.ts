@@ -47,7 +47,7 @@ export class Response {
 
   /** Moves the oldest bytes into the payload of a DATA frame. */
   moveTo(writer: FrameWriter, bytes: number): void {
-    for (let left = bytes; left > 0; ) {
+    for (let left = bytes; left > 0;) {
       const chunk = must(this.#chunks[0], 'A frame is longer than the queued bytes');
       const end = Math.min(chunk.length, this.#offset + left);
       const isWhole = this.#offset === 0 && end === chunk.length;

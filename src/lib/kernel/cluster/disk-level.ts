@@ -40,12 +40,7 @@ export const DEFAULT_DISK_THRESHOLDS: DiskThresholds = {
  * - `reclaim`: work that frees more space than it takes.
  */
 export type SpaceUse =
-  | 'any-tenant'
-  | 'fair-tenant'
-  | 'write'
-  | 'replication'
-  | 'catch-up'
-  | 'reclaim';
+  'any-tenant' | 'fair-tenant' | 'write' | 'replication' | 'catch-up' | 'reclaim';
 
 /** `reserved` means that the space is free, but admitted data that is not on disk may need it. */
 export type SpaceVerdict = 'free' | 'reserved' | 'used';

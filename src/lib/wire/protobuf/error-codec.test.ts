@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ERROR_CODES, MatrixError } from '../../kernel/errors.ts';
 import { Error as ErrorMessage, RetryAdvice } from '../gen/matrixkv/v1/shard_pb.ts';
 import { decodeError, encodeError, fromErrorMessage, toErrorMessage } from './error-codec.ts';
@@ -45,8 +45,8 @@ const HINTED = new MatrixError('EPOCH_NOT_MATCH', 'Shard 1 was split', {
 });
 
 describe('error codec', () => {
-  test('every error round-trips', () => {
-    fc.assert(
+  test('every error round-trips', async () => {
+    await fc.assert(
       fc.property(errors, (error) => {
         assert.deepEqual(shape(decodeError(encodeError(error))), shape(error));
       }),
@@ -98,9 +98,9 @@ describe('error codec', () => {
     assert.ok(fromErrorMessage(wire).text.length < 1200);
   });
 
-  test('decodeError() never throws on arbitrary bytes', () => {
+  test('decodeError() never throws on arbitrary bytes', async () => {
     assert.equal(decodeError(new Uint8Array(0)), undefined);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (bytes) => {
         decodeError(bytes);
       }),
@@ -109,8 +109,8 @@ describe('error codec', () => {
 });
 
 describe('status', () => {
-  test('every error round-trips as status and trailer', () => {
-    fc.assert(
+  test('every error round-trips as status and trailer', async () => {
+    await fc.assert(
       fc.property(errors, (error) => {
         assert.deepEqual(shape(fromStatus(toStatus(error))), shape(error));
       }),

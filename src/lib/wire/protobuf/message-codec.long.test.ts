@@ -20,7 +20,7 @@ import {
   FileDescriptorProtoSchema,
   FileDescriptorSetSchema,
 } from '@bufbuild/protobuf/wkt';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MatrixError } from '../../kernel/errors.ts';
 import { CompactionRequest } from '../gen/etcd/rpc_pb.ts';
 import { ScanRequest, ScanResponse } from '../gen/matrixkv/v1/kv_pb.ts';
@@ -168,7 +168,7 @@ function withoutReplaced(schema: DescMessage, decoded: unknown): unknown {
 
 describe('generated codecs', () => {
   for (const codec of codecs) {
-    test(`${codec.typeName} encodes and decodes as protobuf specifies`, () => {
+    test(`${codec.typeName} encodes and decodes as protobuf specifies`, async () => {
       const schema = schemaOf(codec);
       const check = (message: Message, other: Message): void => {
         const bytes = toBinary(schema, message);
@@ -182,7 +182,9 @@ describe('generated codecs', () => {
         const merged = withoutReplaced(schema, codec.decode(both));
         assert.deepEqual(merged, plain(schema, fromBinary(schema, both)));
       };
-      fc.assert(fc.property(messagesOf(schema), messagesOf(schema), check), { numRuns: RUNS });
+      await fc.assert(fc.property(messagesOf(schema), messagesOf(schema), check), {
+        numRuns: RUNS,
+      });
     });
   }
 

@@ -11,7 +11,7 @@ const WRITE: BatchWriteInit = { write: { case: 'put', value: { key, value: key, 
 
 function slicesOf(frame: Uint8Array): OperationSlice[] {
   const slices = [decodeOperationSlice(frame)];
-  for (let rest = slices[0]?.rest; rest !== undefined && rest.length > 0; ) {
+  for (let rest = slices[0]?.rest; rest !== undefined && rest.length > 0;) {
     slices.push(decodeOperationSlice(rest));
     rest = slices.at(-1)?.rest;
   }

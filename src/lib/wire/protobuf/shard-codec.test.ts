@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { HintedShard } from '../../kernel/errors.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { ReplicaRole, Shard } from '../gen/matrixkv/v1/shard_pb.ts';
@@ -45,8 +45,8 @@ function isInvalid(error: unknown): boolean {
 }
 
 describe('shard codec', () => {
-  test('a shard round-trips', () => {
-    fc.assert(
+  test('a shard round-trips', async () => {
+    await fc.assert(
       fc.property(shards, (shard) => {
         assert.deepEqual(fromShard(sent(shard)), shard);
       }),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { OperateRequest } from '../gen/matrixkv/v1/operations_pb.ts';
 import { FRAME_KINDS, FrameReader, smallFrame } from './frame-reader.ts';
@@ -40,7 +40,7 @@ function filter(bytes: Buffer, chunkBytes: number): { passed: number[]; discarde
   return { passed, discarded };
 }
 
-test('only operations past the limit are discarded, however the bytes are chunked', () => {
+test('only operations past the limit are discarded, however the bytes are chunked', async () => {
   const operation = fc.record({
     id: fc.oneof(fc.nat(2), fc.maxSafeNat()),
     bytes: fc.constantFrom(0, 3, 9_000, 19_000, 21_000),
@@ -59,7 +59,7 @@ test('only operations past the limit are discarded, however the bytes are chunke
     const expected = { passed: idsOf(true), discarded: idsOf(false) };
     assert.deepEqual(filter(Buffer.concat(frames), chunk), expected);
   });
-  fc.assert(property, { numRuns: 60 });
+  await fc.assert(property, { numRuns: 60 });
 });
 
 test('a message past the limit that cannot be split is a DecodeError', () => {

@@ -538,7 +538,7 @@ export class Raft {
 
   /** Loops because a role can end immediately: a sole voter wins its pre-vote on entry. */
   #changeRole(transition: Transition | undefined): void {
-    for (let next = transition; next !== undefined; ) {
+    for (let next = transition; next !== undefined;) {
       this.#leaveRole();
       next = this.#become(next);
     }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   compareBytes,
   EMPTY,
@@ -64,12 +64,12 @@ function raised(cache: RouteCache, before: Map<number, number>): Map<number, num
 }
 
 describe('RouteCache', () => {
-  test('lesson 10: the newest route of every key wins, regardless of the order of updates', () => {
+  test('lesson 10: the newest route of every key wins, regardless of the order of updates', async () => {
     const histories = fc.tuple(
       fc.array(fc.integer({ min: 1, max: 255 }), { maxLength: 20 }),
-      fc.infiniteStream(fc.nat()),
+      fc.iterator(fc.nat()),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(histories, ([splits, chance]) => {
         const { all, current } = historyOf(splits);
         const news = [...all, ...all]

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { WHOLE_SHARD } from '../../features/kv/testing/machine-harness.ts';
@@ -32,10 +32,10 @@ test('decodeConfChange() round-trips every change', () => {
   }
 });
 
-test('decodeConfChange() throws only DecodeError on random bytes', () => {
+test('decodeConfChange() throws only DecodeError on random bytes', async () => {
   const good = encodeConfChange({ type: 'add-learner', epoch: EPOCH, replicaId: 20, storeId: 4 });
   const head = fc.constantFrom([], [1], [1, 0], [1, 1], [1, 2], [1, 3], [2, 0]);
-  fc.assert(
+  await fc.assert(
     fc.property(head, fc.uint8Array({ maxLength: 40 }), (start, rest) => {
       try {
         decodeConfChange(Uint8Array.from([...start, ...rest]));

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { encodeCommand } from '../../features/kv/state/commands.ts';
 import {
@@ -23,8 +23,8 @@ const commands: fc.Arbitrary<HashCommand> = fc.oneof(
   }),
 );
 
-test('a hash command round-trips, and is distinguished from all other commands', () => {
-  fc.assert(
+test('a hash command round-trips, and is distinguished from all other commands', async () => {
+  await fc.assert(
     fc.property(commands, (command) => {
       const bytes = encodeHashCommand(command);
       assert.ok(isHashCommand(bytes));
@@ -38,8 +38,8 @@ test('a hash command round-trips, and is distinguished from all other commands',
   assert.ok(!isHashCommand(encodeCommand({ type: 'delete', generation: 1, session, key })));
 });
 
-test('a malformed hash command is rejected with a DecodeError', () => {
-  fc.assert(
+test('a malformed hash command is rejected with a DecodeError', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         assert.deepEqual(encodeHashCommand(decodeHashCommand(bytes)), Buffer.from(bytes));
@@ -50,8 +50,8 @@ test('a malformed hash command is rejected with a DecodeError', () => {
   );
 });
 
-test('the result of a hash command contains the index of its entry', () => {
-  fc.assert(
+test('the result of a hash command contains the index of its entry', async () => {
+  await fc.assert(
     fc.property(indexes, (index) => {
       assert.equal(decodeHashResult(encodeHashResult(index)), index);
     }),

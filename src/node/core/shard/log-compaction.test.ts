@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ProgressStatus } from '../raft/progress.ts';
 import type { RaftStatus } from '../raft/raft.ts';
 import {
@@ -142,8 +142,8 @@ test('isFullyReplicated() requires every follower, active or not, to have all en
   assert.equal(isFullyReplicated({ ...statusOf({ truncated: 0, last: 9 }), applied: 8 }), false);
 });
 
-test('compactionPoint() stays between the truncated index and the applied index', () => {
-  fc.assert(
+test('compactionPoint() stays between the truncated index and the applied index', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(1000),
       fc.nat(1000),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ByteReader, ByteWriter } from '../../../lib/kernel/byte-codec.ts';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
 import { WHOLE_SHARD } from '../../features/kv/testing/machine-harness.ts';
@@ -137,7 +137,7 @@ test('lesson 9: the tombstone of an older replica does not lower minReplicaId', 
   assert.equal(record.minReplicaId, 21);
 });
 
-test('shard metadata round-trips and does not retain the record buffer', () => {
+test('shard metadata round-trips and does not retain the record buffer', async () => {
   const number = fc.maxSafeNat();
   const replica = fc.record(
     {
@@ -148,7 +148,7 @@ test('shard metadata round-trips and does not retain the record buffer', () => {
     { noNullPrototype: true },
   );
   const bytes = fc.uint8Array({ maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(number, bytes, bytes, fc.array(replica), (id, start, end, replicas) => {
       const epoch = { generation: id, confVersion: 3 };
       const encoded = encodeShardMeta(new ByteWriter(), {

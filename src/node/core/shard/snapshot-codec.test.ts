@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
 import { WHOLE_SHARD } from '../../features/kv/testing/machine-harness.ts';
@@ -16,14 +16,14 @@ const PART = {
   ],
 } as const;
 
-test('the header and parts round-trip, including empty values', () => {
+test('the header and parts round-trip, including empty values', async () => {
   const header = decodeHeader(encodeHeader(HEADER));
   assert.deepEqual(
     { ...header, meta: { ...header.meta, start: EMPTY, end: EMPTY } },
     { ...HEADER, meta: { ...WHOLE_SHARD, start: EMPTY, end: EMPTY } },
   );
   const bytes = fc.uint8Array({ maxLength: 20 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(bytes, bytes), { maxLength: 20 }), (pairs) => {
       const entries = pairs.map(([key, value]) => ({ key, value }));
       const part = decodePart(encodePart({ type: 'entries', entries }));

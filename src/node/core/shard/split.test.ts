@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { compareBytes, EMPTY, utf8 } from '../../../lib/kernel/bytes.ts';
 import {
   KeyPlanner,
@@ -106,8 +106,8 @@ function checkParts(
   }
 }
 
-test('SplitPlanner plans ascending parts of similar size inside the shard', () => {
-  fc.assert(
+test('SplitPlanner plans ascending parts of similar size inside the shard', async () => {
+  await fc.assert(
     fc.property(keySizes, fc.integer({ min: 1, max: 3000 }), (entries, targetBytes) => {
       const sizeBytes = sumOf(entries);
       const planner = new SplitPlanner({ start: EMPTY, sizeBytes, targetBytes });
@@ -161,8 +161,8 @@ test('SplitPlanner plans at most SPLIT_PARTS_MAX parts, even if the counters wer
   assert.equal(planner.parts().length, SPLIT_PARTS_MAX);
 });
 
-test('KeyPlanner splits at the given keys, even if that creates empty shards', () => {
-  fc.assert(
+test('KeyPlanner splits at the given keys, even if that creates empty shards', async () => {
+  await fc.assert(
     fc.property(keySizes, fc.uniqueArray(hexText(3)), (entries, texts) => {
       const cuts = texts.map(utf8).sort(compareBytes);
       const planner = new KeyPlanner(cuts);

@@ -12,8 +12,7 @@ import type { StoreContext } from './store-context.ts';
 export type StepOptions = Pick<StoreContext, 'host' | 'enqueue'>;
 
 export type StepResult =
-  | { readonly type: 'taken' }
-  | { readonly type: 'rejected'; readonly error: MatrixError };
+  { readonly type: 'taken' } | { readonly type: 'rejected'; readonly error: MatrixError };
 
 const TAKEN: StepResult = { type: 'taken' };
 

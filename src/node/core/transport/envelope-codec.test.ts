@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { ExchangeRequest } from '../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import type { Entry, SentMessage } from '../raft/messages.ts';
@@ -124,8 +124,8 @@ function isInvalid(error: unknown): boolean {
 
 describe('envelope codec', () => {
   for (const type of Object.keys(BODIES) as SentMessage['type'][]) {
-    test(`${type} round-trips`, () => {
-      fc.assert(
+    test(`${type} round-trips`, async () => {
+      await fc.assert(
         fc.property(envelopesOf(type), (envelope) => {
           assert.deepEqual(throughBytes(envelope), envelope);
         }),
@@ -181,10 +181,10 @@ describe('envelope codec', () => {
     }
   });
 
-  test('corrupt bytes either decode to an envelope or are rejected as invalid', () => {
+  test('corrupt bytes either decode to an envelope or are rejected as invalid', async () => {
     const valid = ExchangeRequest.encode({ envelopes: [toWireEnvelope(APPEND)] });
     const damage = record({ at: fc.nat(valid.length - 1), byte: fc.nat(255) });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(damage, { minLength: 1, maxLength: 4 }), (damages) => {
         const bytes = Uint8Array.from(valid);
         for (const { at, byte } of damages) bytes[at] = byte;

@@ -128,7 +128,7 @@ export async function readPages<Item extends object>(
   use: (items: readonly Item[], isLast: boolean) => void | Promise<void>,
 ): Promise<void> {
   const { signal } = stream.call;
-  for (const cursor = list.open(); !cursor.isDone; ) {
+  for (const cursor = list.open(); !cursor.isDone;) {
     if (!signal.aborted) await stream.sink.ready();
     if (signal.aborted) throw etcdError('stopped');
     await runBudgeted(stream, async (context) => use(await cursor.next(context), cursor.isDone));

@@ -62,7 +62,7 @@ export function findHotKey(samples: readonly KeySpan[]): Uint8Array | undefined 
   let hot: Uint8Array | undefined;
   let countMin = Math.ceil(HOT_KEY_SHARE * sorted.length);
   for (const [at, key] of sorted.entries()) {
-    for (let last = sorted[at + countMin - 1]; last && equalBytes(last, key); ) {
+    for (let last = sorted[at + countMin - 1]; last && equalBytes(last, key);) {
       hot = key;
       countMin += 1;
       last = sorted[at + countMin - 1];

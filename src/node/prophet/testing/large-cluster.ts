@@ -110,7 +110,7 @@ export class LargeCluster {
 
   async run(seconds: number): Promise<void> {
     const { clock, prophet } = this.setting;
-    for (const end = clock.now() + seconds * 1_000; clock.now() < end; ) {
+    for (const end = clock.now() + seconds * 1_000; clock.now() < end;) {
       await this.driver.background(() => clock.pass(STEP_MS));
       const now = clock.now();
       if (now % DEFAULT_PROPHET_CONFIG.scheduleIntervalMs === 0) {

@@ -176,7 +176,7 @@ export class Admin implements AdminService {
     const { clock } = this.#options;
     const retryUntil = Math.min(clock.now() + TRANSFEREE_WAIT_MS, context.deadline);
     let leader = await this.#leaderOf(transfer, context);
-    for (let hints = 1; ; ) {
+    for (let hints = 1; ;) {
       try {
         await this.#transferAt(leader, { transfer, context });
         return;

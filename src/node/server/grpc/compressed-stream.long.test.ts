@@ -69,7 +69,7 @@ async function resultsOn(stream: ClientHttp2Stream): Promise<{ code: number; cas
     });
   }
   const cases: unknown[] = [];
-  for (let rest = Buffer.concat(await stream.toArray()); rest.length > 0; ) {
+  for (let rest = Buffer.concat(await stream.toArray()); rest.length > 0;) {
     const end = 5 + rest.readUInt32BE(1);
     const { answers } = response.decode(rest.subarray(5, end));
     cases.push(...answers.map(({ id, result }) => `${id} ${result.case}`));

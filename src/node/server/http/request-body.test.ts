@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { startTestServer } from '../testing/memory-services.ts';
 
 /** Each piece becomes a chunk of its own. */
@@ -23,7 +23,7 @@ test('a body is the same however it is split into chunks', async () => {
     { minLength: 20, maxLength: 60 },
   );
   await fc.assert(
-    fc.asyncProperty(sizes, async (lengths) => {
+    fc.property(sizes, async (lengths) => {
       const pieces = lengths.map((length, at) => Buffer.alloc(length, `${at}.${length};`));
       const status = await putInChunks(`${url}/v1/kv/a`, pieces);
       assert.ok(status === 200 || status === 201);

@@ -103,7 +103,7 @@ test('the shard lists name keyspaces instead of their bounds, also page by page'
     );
   }
   const paged = [];
-  for (let query = ''; paged.length <= shards.length; ) {
+  for (let query = ''; paged.length <= shards.length;) {
     const page = await list(`/v1/shards?limit=1${query}`);
     paged.push(...page.shards);
     if (page.next === undefined) break;

@@ -25,7 +25,7 @@ export async function allShardsResponse(
   const pages: Uint8Array[] = [];
   // The local shards are few, and one read gives a consistent list.
   const limit = isLocal ? undefined : SHARDS_PER_PAGE_MAX;
-  for (let start = first; ; ) {
+  for (let start = first; ;) {
     const page = await admin.shards({ isLocal, start, limit }, context);
     const items = JSON.stringify(page.map(toJson)).slice(1, -1);
     if (items !== '') pages.push(utf8(pages.length === 0 ? items : `,${items}`));

@@ -36,7 +36,7 @@ export class KeyspaceTarget implements MoveTarget {
 
   async *pages({ after }: Span): AsyncGenerator<readonly KeyspaceKey[]> {
     const { name, source, keyspaces } = this.#load;
-    for (let lastKey: Uint8Array | undefined = after; lastKey !== undefined; ) {
+    for (let lastKey: Uint8Array | undefined = after; lastKey !== undefined;) {
       const page = await keyspaces.service.readLoaded({ name, source, lastKey }, keyspaces.limit());
       yield page.keys;
       lastKey = page.isLast ? undefined : page.keys.at(-1)?.key;

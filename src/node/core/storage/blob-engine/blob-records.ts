@@ -92,7 +92,7 @@ export function readKeyList(database: Pick<Engine, 'get'>, place: Place): Listed
   if (record === undefined) throw new CorruptRecordError(key, 'it is missing');
   return readRecord(key, record, (reader) => {
     const values: ListedValue[] = [];
-    for (let { file, offset } = place; reader.remaining() > 0; ) {
+    for (let { file, offset } = place; reader.remaining() > 0;) {
       const value = { key: reader.bytes(), file, offset, length: reader.u32() };
       values.push(value);
       offset += value.length;

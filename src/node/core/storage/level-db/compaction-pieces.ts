@@ -18,7 +18,7 @@ export async function* compactionPieces(
   const endAfter = async (start: Uint8Array): Promise<Uint8Array> => {
     let end = last;
     if ((await database.bytesInTables({ start, end })) <= bytesMax) return end;
-    for (let [low, high] = [toNumber(start), toNumber(end)]; high - low > 1n; ) {
+    for (let [low, high] = [toNumber(start), toNumber(end)]; high - low > 1n;) {
       const middle = (low + high) / 2n;
       const bytes = await database.bytesInTables({ start, end: toKey(middle) });
       if (bytes < bytesMax / 2) low = middle;

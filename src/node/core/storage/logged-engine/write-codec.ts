@@ -87,7 +87,7 @@ export function decodeWrite(record: Uint8Array): LoggedWrite {
   const bytes = view(record);
   if (bytes.length < NUMBERS_BYTES) throw new DecodeError('WAL record is too short');
   const operations: LoggedOperation[] = [];
-  for (let at = NUMBERS_BYTES; at < bytes.length; ) {
+  for (let at = NUMBERS_BYTES; at < bytes.length;) {
     if (at + HEAD_BYTES > bytes.length) throw new DecodeError('WAL record is malformed');
     const type = TYPES[bytes.readUInt8(at)];
     const valueAt = at + HEAD_BYTES + bytes.readUInt8(at + 1);

@@ -195,7 +195,7 @@ function pageTests(opened: Opened): void {
     for (const size of [{ limit: 7 }, { limit: 1500 }, { limit: 3000 }, { bytesMax: 1000 }]) {
       const found: string[] = [];
       let start = EMPTY;
-      for (let hasMore = true; hasMore; ) {
+      for (let hasMore = true; hasMore;) {
         const page = await scan(engine, { ...size, start });
         found.push(...keysOf(page));
         hasMore = page.hasMore;

@@ -102,7 +102,7 @@ export class RestoreCoordinator implements RestoreService {
       await awaitRestoreVersion(this.#options, options.deadline, { hasTtls: true });
       this.#supportsTtls = true;
     }
-    for (let rest = entries; rest.length > 0; ) {
+    for (let rest = entries; rest.length > 0;) {
       const key = firstKeyOf(rest);
       const route = await this.#options.router.find(key, options.deadline);
       const part = entriesBefore(rest, route.end);
@@ -146,7 +146,7 @@ export class RestoreCoordinator implements RestoreService {
    * may have been split, and then its other parts must finish before it.
    */
   async #finishFirst(end: Uint8Array, sent: Sent): Promise<void> {
-    for (let expected = end; ; ) {
+    for (let expected = end; ;) {
       const first = await this.#send(EMPTY, { ...sent, call: { ...sent.call, end: expected } });
       if (!isRestoring(first.state)) return;
       await this.#rest(first, sent.call, sent.options);

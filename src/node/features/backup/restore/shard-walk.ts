@@ -21,7 +21,7 @@ export async function walkShards(start: Uint8Array, walk: Walk): Promise<readonl
   const states: ShardPhase[] = [];
   let isOver = false;
   const walkRange = async (range: KeyRange): Promise<void> => {
-    for (let key = range.start; !isOver; ) {
+    for (let key = range.start; !isOver;) {
       const { state, end } = await walk.visit(key);
       states.push(state);
       if (walk.until?.(state) === true) isOver = true;

@@ -87,7 +87,7 @@ export class QueueCalls {
     // A caller that repeats its call may hold the lock already, and must not lose it to an error.
     let mayHold = !isNew;
     try {
-      for (let ahead = await this.#keyAhead(leader, call); ahead !== undefined; ) {
+      for (let ahead = await this.#keyAhead(leader, call); ahead !== undefined;) {
         mayHold = false;
         await this.#watch(ahead, { call }, ({ type }) => type === Event_EventType.DELETE);
         if (call.signal.aborted) throw etcdError('stopped');

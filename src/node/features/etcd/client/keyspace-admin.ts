@@ -158,7 +158,7 @@ export class KeyspaceAdmin implements KeyspaceService {
       );
     await this.#run(name, limit, async (context) => {
       // A vacant shard may be dropped between the two steps.
-      for (let isCreated = false; !isCreated; ) {
+      for (let isCreated = false; !isCreated;) {
         await shards.create(context);
         // Fail early if the keyspace exists, because the floor waits for the first native shard.
         if (source === '' && (await this.#find(context))?.phase === 'open')

@@ -101,7 +101,7 @@ export class KeyspaceShards {
   /** Each shard holds the keys up to its own name, so the key after it leads to the next one. */
   async #walk(context: KeyspaceContext): Promise<readonly CatalogEntry[]> {
     const entries: CatalogEntry[] = [];
-    for (let keyspace = ''; ; ) {
+    for (let keyspace = ''; ;) {
       const { name, shardId } = (await this.#options.router.describe({ ...context, keyspace }))
         .value;
       if (name === '') return entries;

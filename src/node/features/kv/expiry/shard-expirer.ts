@@ -178,7 +178,7 @@ export class ShardExpirer {
     if (!this.isCurrent) throw this.#replica.notLeader();
     this.#leaderSince = this.#replica.machine.clock.leaderSince(this.#term);
     for (const { start: first, end } of [leaseRange(meta), timerRange(meta)]) {
-      for (let start: Uint8Array | undefined = first; start !== undefined; ) {
+      for (let start: Uint8Array | undefined = first; start !== undefined;) {
         const { timers, next } = await this.#readPage(start, end);
         const now = this.#now();
         for (const timer of timers) if (timer.deadline >= now) this.#held.found(timer);

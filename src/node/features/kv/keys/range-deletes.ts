@@ -82,7 +82,7 @@ export class RangeDeletes {
     const onRead = (replica: KvReplica): void => {
       if (writes.length === 0) lastVersion = replica.machine.counters.lastVersion;
     };
-    for (let { start } = range; ; ) {
+    for (let { start } = range; ;) {
       const scan = {
         start,
         end: range.end,

@@ -69,7 +69,7 @@ export class ScanCache {
   read({ start, end, limit, bytesMax }: WantedRange): ScanPage<StoredItem> | undefined {
     const entries: StoredItem[] = [];
     let bytes = 0;
-    for (let from = start; ; ) {
+    for (let from = start; ;) {
       const span = this.#spans.at(from);
       bytes += span?.bytes ?? 0;
       if (span === undefined || bytes > bytesMax) return undefined;

@@ -105,7 +105,7 @@ export class Merger {
   /** Merges one shard at a time, because the range of a frozen shard is unavailable. */
   async #mergeQueued(): Promise<void> {
     this.#isMerging = true;
-    for (let failures = 0; failures < FAILURES_MAX; ) {
+    for (let failures = 0; failures < FAILURES_MAX;) {
       const replica = this.#queue.shift();
       if (replica === undefined) break;
       if (!replica.isLeader || !this.#idle.isDue(replica)) continue;

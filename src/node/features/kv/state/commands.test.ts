@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { DecodeError } from '../../../../lib/kernel/byte-codec.ts';
 import { toMapKey, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { isSplit } from '../../machine/split-command.ts';
@@ -64,8 +64,8 @@ const split: fc.Arbitrary<Command> = fc.record(
   plain,
 );
 
-test('decodeCommand() round-trips every command', () => {
-  fc.assert(
+test('decodeCommand() round-trips every command', async () => {
+  await fc.assert(
     fc.property(fc.oneof(put, remove, split, batch), (command) => {
       const decoded = decodeCommand(encodeCommand(command));
       assert.deepEqual(withPlainBytes(decoded), withPlainBytes(command));
@@ -74,9 +74,9 @@ test('decodeCommand() round-trips every command', () => {
   );
 });
 
-test('decodeCommand() throws only DecodeError on random bytes', () => {
+test('decodeCommand() throws only DecodeError on random bytes', async () => {
   const start = fc.constantFrom([], [1], [1, 1], [1, 2], [1, 3], [1, 4], [2, 1], [0xff]);
-  fc.assert(
+  await fc.assert(
     fc.property(start, fc.uint8Array({ maxLength: 120 }), (head, rest) => {
       try {
         decodeCommand(Uint8Array.from([...head, ...rest]));
@@ -152,11 +152,11 @@ function plainPutIn(bytes: Uint8Array): Command | undefined {
   }
 }
 
-test('readFastPut() agrees with decodeCommand() on valid and corrupt commands', () => {
+test('readFastPut() agrees with decodeCommand() on valid and corrupt commands', async () => {
   const change = fc.option(fc.tuple(fc.nat(), fc.nat(255)), { freq: 1 });
   const length = fc.option(fc.nat(), { freq: 1 });
   let found = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(put, remove, batch), change, length, (one, changed, cutTo) => {
       const bytes = Buffer.from(encodeCommand(one));
       if (changed !== null) bytes[changed[0] % bytes.length] = changed[1];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Precondition } from '../../../../lib/api/kv/kv-types.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { rangeContains, toMapKey } from '../../../../lib/kernel/bytes.ts';
@@ -70,7 +70,7 @@ async function applied(
   let rig = new MachineRig({ meta: META });
   const results: CommandResult[] = [];
   const cuts = turns[Symbol.iterator]();
-  for (let at = 0; at < commands.length; ) {
+  for (let at = 0; at < commands.length;) {
     const turn = cuts.next().value ?? { length: 1, restart: false };
     if (turn.restart) rig = await rig.reopened();
     results.push(...(await rig.turn(...commands.slice(at, at + turn.length))));
@@ -81,7 +81,7 @@ async function applied(
 
 test('the same commands give the same results and bytes, regardless of turns and restarts', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(command, { maxLength: 60 }), boundaries, async (commands, turns) => {
+    fc.property(fc.array(command, { maxLength: 60 }), boundaries, async (commands, turns) => {
       const whole = await applied(commands, [{ length: 1000, restart: false }]);
       const cut = await applied(commands, turns);
       assert.deepEqual(cut.results, whole.results);
@@ -93,7 +93,7 @@ test('the same commands give the same results and bytes, regardless of turns and
 
 test('the size and key counters match the data exactly', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(command, { maxLength: 60 }), boundaries, async (commands, turns) => {
+    fc.property(fc.array(command, { maxLength: 60 }), boundaries, async (commands, turns) => {
       const { rig } = await applied(commands, turns);
       const range = { ...dataRange({ start: Buffer.alloc(0), end: Buffer.alloc(0) }) };
       const page = await rig.engine.scan({ ...range, limit: 1000, bytesMax: 1e9 });
@@ -123,7 +123,7 @@ test('lesson 4: replaying a list of requests changes nothing', async () => {
     session: { ...one.session, acknowledgedBelow: 0 },
   }));
   await fc.assert(
-    fc.asyncProperty(fc.array(unacknowledged, { maxLength: 40 }), async (calls) => {
+    fc.property(fc.array(unacknowledged, { maxLength: 40 }), async (calls) => {
       const rig = new MachineRig({ meta: META });
       const first = await rig.turn(...calls);
       const before = await contentOf(rig.engine);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { AssertionError } from '../../../../lib/kernel/assert.ts';
 import { clientId } from '../testing/machine-harness.ts';
 import { type CommandResult, decodeResult, encodeResult } from './results.ts';
@@ -33,8 +33,8 @@ test('decodeResult() round-trips every result', () => {
   assert.deepEqual(kinds, [0, 0, 1, 2, 3, 4, 5, 6, 7, 8]);
 });
 
-test('encodeResult() distinguishes the four outcomes of a write', () => {
-  fc.assert(
+test('encodeResult() distinguishes the four outcomes of a write', async () => {
+  await fc.assert(
     fc.property(fc.boolean(), fc.boolean(), fc.maxSafeNat(), (applied, existed, version) => {
       const result = { type: 'written', applied, existed, version } as const;
       assert.deepEqual(decodeResult(encodeResult(result)), result);
@@ -42,12 +42,12 @@ test('encodeResult() distinguishes the four outcomes of a write', () => {
   );
 });
 
-test('encodeResult() round-trips batch results, with one byte per write if the batch applied', () => {
+test('encodeResult() round-trips batch results, with one byte per write if the batch applied', async () => {
   const result = fc.record(
     { conditionHeld: fc.boolean(), existed: fc.boolean(), version: fc.maxSafeNat() },
     { noNullPrototype: true },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(result), (results) => {
       const refused = { type: 'batch-written', applied: false, results } as const;
       assert.deepEqual(decodeResult(encodeResult(refused)), refused);

@@ -45,11 +45,7 @@ import {
 
 /** A command that its session stamp makes exactly-once. */
 export type StampedCommand =
-  | WriteCommand
-  | BatchCommand
-  | DeleteKeysCommand
-  | PrepareCommand
-  | CommitCommand;
+  WriteCommand | BatchCommand | DeleteKeysCommand | PrepareCommand | CommitCommand;
 
 /** The keys that one batch puts under a lease. */
 export interface LeasedKeys {

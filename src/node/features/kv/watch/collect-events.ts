@@ -165,7 +165,7 @@ function rotated<Item>(items: readonly Item[], random: Random): readonly Item[] 
 
 /** Cuts a piece at shard bounds, so that each shard is read even if another one fails. */
 function* cutAtShards(piece: Piece, known: Sources['known']): Generator<Piece> {
-  for (let rest: KeyRange | undefined = piece; rest !== undefined; ) {
+  for (let rest: KeyRange | undefined = piece; rest !== undefined;) {
     const end: Uint8Array = earlierEnd(rest.end, known(rest.start)?.end ?? rest.end);
     yield { start: rest.start, end, position: piece.position };
     rest = restOf(piece, end);

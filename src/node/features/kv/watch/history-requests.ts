@@ -106,7 +106,7 @@ export class HistoryRequests {
       return { ...emptyPage(nativeRange(meta), machine.history.position), isLatest: true };
     }
     let turnover = 0;
-    for (let { after } = request; ; ) {
+    for (let { after } = request; ;) {
       const { history } = shards.leaderAt(address).machine;
       keeper.wasRead(shardId);
       if (!history.covers(after)) await this.#keep(address, { deadline, after });

@@ -161,7 +161,7 @@ export class Watches {
   async #latestPieces(range: KeyRange, context: CallContext): Promise<readonly Piece[]> {
     const { send, feeds } = this.#sources;
     const parts: KeyRange[] = [];
-    for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
+    for (let rest: KeyRange | undefined = range; rest !== undefined;) {
       if (parts.length >= WATCH_SHARDS_MAX) throw tooWide();
       const shard: KeyRange = await this.#options.find(rest.start, context.deadline);
       parts.push(intersectRanges(rest, shard));

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { limitJson } from './json-limits.ts';
 
 /** Strings of the characters that the scan looks for. */
 const TRICKY = fc.string({ unit: fc.constantFrom('"', '\\', ',', '[', ']', '{', '}', 'a') });
 
-test('limitJson() cuts a list after the first item past the limit, whatever the items hold', () => {
+test('limitJson() cuts a list after the first item past the limit, whatever the items hold', async () => {
   const item = fc.oneof(TRICKY, fc.array(TRICKY), fc.dictionary(TRICKY, TRICKY), fc.jsonValue());
   const check = (other: object, list: unknown[], indent: number): void => {
     const text = JSON.stringify({ other, list }, undefined, indent);
@@ -14,7 +14,7 @@ test('limitJson() cuts a list after the first item past the limit, whatever the 
     assert.deepEqual(JSON.parse(limitJson(text, { listItemsMax: 3 })), JSON.parse(expected));
     assert.equal(limitJson(text, {}), text);
   };
-  fc.assert(fc.property(fc.dictionary(TRICKY, item), fc.array(item), fc.nat(2), check));
+  await fc.assert(fc.property(fc.dictionary(TRICKY, item), fc.array(item), fc.nat(2), check));
 });
 
 test('limitJson() rejects a body with too many elements, wide or deep', () => {
