@@ -18,6 +18,7 @@ import type { Ballast } from '../../../src/node/integrity/disk/disk-watch.ts';
 import type { ClusterView } from '../../../src/node/server/admin/admin-service.ts';
 import { build, type Node } from '../../../src/node/wiring/node.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
+import { processWire } from '../../sim/world/process-wire.ts';
 import { Scheduler } from '../../sim/world/scheduler.ts';
 import { SimulatedClock } from '../../sim/world/simulated-clock.ts';
 import { FaultyDisk, type WriteFate } from '../replication/faulty-disk.ts';
@@ -55,6 +56,8 @@ export interface NodeClusterOptions {
   readonly observer?: Observer;
   /** Wraps the wire between each node and the network. */
   readonly wireOf?: (wire: Wire, name: string) => Wire;
+  /** Frames pass through the node's clock, so that a pause or a long turn delays them too. */
+  readonly isPausable?: boolean;
   /** Clusters with the same seed have the same instance id. */
   readonly seed?: number;
   /** Overrides the usual settings at each start of a node. */
@@ -257,7 +260,8 @@ export class NodeCluster {
     });
     const space = { usedPercent: this.#options.usedPercent ?? 10, ballastPercent: 0 };
     const prophets = this.#names.slice(0, REPLICAS);
-    const network = this.#network.wire(name);
+    const direct = this.#network.wire(name);
+    const network = this.#options.isPausable === true ? processWire(direct, clock) : direct;
     const wire = this.#options.wireOf?.(network, name) ?? network;
     const overrides = this.#options.configOf?.(name);
     const transport = new NodeTransport({

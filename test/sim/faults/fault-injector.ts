@@ -4,11 +4,13 @@
 
 import { must, unreachable } from '../../../src/lib/kernel/assert.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
+import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import type { Engine } from '../../../src/node/core/storage/engine.ts';
 import { identKey } from '../../../src/node/core/storage/keys.ts';
 import type { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
 import { programOn } from '../clients/program.ts';
 import { tellsOfDisk } from '../world/disk-faults.ts';
+import { type LongTurns, longTurns } from '../world/long-turns.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Lookout } from '../world/network-monitor.ts';
 import type { Scheduler } from '../world/scheduler.ts';
@@ -185,6 +187,10 @@ export class FaultInjector {
         this.#happened(fault);
         this.#upgrade([...this.#options.machines.values()], fault.downMs);
         break;
+      case 'long-turns-everywhere':
+        this.#happened(fault);
+        for (const machine of this.#options.machines.values()) this.#slowDown(machine, fault);
+        break;
       case 'partition':
         this.#happened(fault);
         this.#partition(fault.nodes, fault.forMs);
@@ -290,7 +296,10 @@ export class FaultInjector {
   }
 
   #disturbProcess(
-    fault: Extract<Aimed, { type: 'crash' | 'crash-in-write' | 'stop' | 'pause' | 'set-clock' }>,
+    fault: Extract<
+      Aimed,
+      { type: 'crash' | 'crash-in-write' | 'stop' | 'pause' | 'long-turns' | 'set-clock' }
+    >,
     machine: Machine,
   ): void {
     this.#happened(fault, machine.name);
@@ -310,12 +319,23 @@ export class FaultInjector {
         this.#later(fault.forMs, () => clock?.resume());
         break;
       }
+      case 'long-turns':
+        this.#slowDown(machine, fault);
+        break;
       case 'set-clock':
         machine.clock?.setWall(fault.byMs);
         break;
       default:
         unreachable(fault);
     }
+  }
+
+  #slowDown({ clock, name }: Machine, fault: LongTurns & { readonly forMs: number }): void {
+    const random = new SeededRandom(
+      fault.forMs + Buffer.from(name).reduce((sum, one) => sum + one),
+    );
+    clock?.setTurns(longTurns(random, fault));
+    this.#later(fault.forMs, () => clock?.setTurns(undefined));
   }
 
   #crash(machine: Machine, downMs: number): void {

@@ -5,6 +5,7 @@
 
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
+import type { LongTurns } from '../world/long-turns.ts';
 import type { Lossiness } from '../world/lossy-transport.ts';
 import type { DiskSpeed } from '../world/simulated-disk.ts';
 import type { NetworkQuality } from '../world/simulated-network.ts';
@@ -56,6 +57,8 @@ const FAULT_GAP_MS_MIN = 100;
 const FAULT_GAP_MS_MAX = 4_000;
 export const DRIFT_PPM_MAX = 5_000;
 const WALL_ERROR_MS_MAX = 3_600_000;
+const TURNS_MS = [20, 100, 300, 700];
+const SHORT_TURNS = [0, 3, 30];
 const SLOW_FACTOR_MIN = 10;
 const SLOW_FACTOR_MAX = 100;
 /** Disk usage percentages just below and above a node's thresholds, and a full disk. */
@@ -92,6 +95,12 @@ const KINDS: Readonly<Record<FaultKind, (draw: Draw) => Fault>> = {
   stop: ({ node, ms }) => ({ type: 'stop', node: node(), downMs: ms() }),
   upgrade: ({ ms }) => ({ type: 'upgrade', downMs: ms() }),
   pause: ({ node, ms }) => ({ type: 'pause', node: node(), forMs: ms() }),
+  'long-turns': ({ random, node, ms }) => {
+    return { type: 'long-turns', node: node(), ...drawTurns(random), forMs: ms() };
+  },
+  'long-turns-everywhere': ({ random, ms }) => {
+    return { type: 'long-turns-everywhere', ...drawTurns(random), forMs: ms() };
+  },
   'set-clock': ({ random, node }) => {
     const byMs = between(random, -WALL_ERROR_MS_MAX, WALL_ERROR_MS_MAX);
     return { type: 'set-clock', node: node(), byMs };
@@ -232,6 +241,10 @@ function drawPath(
   const at = random.below(nodes.length);
   const otherAt = (at + between(random, 1, Math.max(1, nodes.length - 1))) % nodes.length;
   return { from: must(nodes[at], 'In range'), to: must(nodes[otherAt], 'In range') };
+}
+
+function drawTurns(random: Random): LongTurns {
+  return { turnMs: pick(random, TURNS_MS), shortTurns: pick(random, SHORT_TURNS) };
 }
 
 /** Zero in half of all runs. */

@@ -1,6 +1,7 @@
 // The faults of a run as plain data, so that a plan can be printed and shrunk.
 
 import { unreachable } from '../../../src/lib/kernel/assert.ts';
+import type { LongTurns } from '../world/long-turns.ts';
 import type { RecordKind } from './record-kinds.ts';
 
 /** Selects a machine by its role at the time of the fault. */
@@ -38,6 +39,9 @@ export type Fault =
   | { readonly type: 'upgrade'; readonly downMs: number }
   /** The process is suspended, as by SIGSTOP, and later resumes. */
   | { readonly type: 'pause'; readonly node: Aim; readonly forMs: number }
+  /** Other work makes the turns of the event loop long, on one node or else on all. */
+  | ({ readonly type: 'long-turns'; readonly node: Aim; readonly forMs: number } & LongTurns)
+  | ({ readonly type: 'long-turns-everywhere'; readonly forMs: number } & LongTurns)
   /** The wall clock jumps forward or back. */
   | { readonly type: 'set-clock'; readonly node: Aim; readonly byMs: number }
   // ---- disks -----------------------------------------------------------------------------------
@@ -131,6 +135,12 @@ export function describeFault(fault: Fault): string {
     case 'mute':
     case 'deafen':
       return `${fault.type} ${describeAim(fault.node)} for ${fault.forMs} ms`;
+    case 'long-turns':
+    case 'long-turns-everywhere': {
+      const where = 'node' in fault ? describeAim(fault.node) : 'all';
+      const turns = `${fault.turnMs} ms with ${fault.shortTurns} short ones between`;
+      return `long-turns ${where} of ${turns} for ${fault.forMs} ms`;
+    }
     case 'slow-disk':
       return `slow-disk ${describeAim(fault.node)} ${fault.factor} times for ${fault.forMs} ms`;
     case 'fill-disk':

@@ -217,6 +217,7 @@ export class World {
     for (const machine of this.#machines.values()) {
       machine.disk.troubles.end();
       machine.clock?.resume();
+      machine.clock?.setTurns(undefined);
       // Many records are read only at startup, so restart to expose any remaining corruption.
       if (machine.disk.isDamaged) machine.crash();
       machine.start();
