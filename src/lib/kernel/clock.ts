@@ -3,6 +3,8 @@
 
 /** An alias, because the global `performance` is a getter that V8 calls at each use. */
 const PERFORMANCE = performance;
+/** A timer that is this late shows that the process has stalled. */
+const STALL_MS = 50;
 
 export interface Timer {
   /** Cancels the callback. Does nothing if it has already run. */
@@ -73,6 +75,19 @@ export function every(clock: Clock, intervalMs: number, tick: () => void): Timer
       timer.cancel();
     },
   };
+}
+
+/**
+ * A timeout for a peer's response. If the process has stalled, the response may be waiting in a
+ * socket, so a late timer starts once more.
+ */
+export function afterSilence(clock: Clock, timeoutMs: number, callback: () => void): Timer {
+  const lateAt = clock.now() + timeoutMs + STALL_MS;
+  let timer = clock.after(timeoutMs, () => {
+    if (clock.now() < lateAt) callback();
+    else timer = clock.after(timeoutMs, callback);
+  });
+  return { cancel: () => timer.cancel() };
 }
 
 /** Formats a `wallNow()` value for APIs and logs: `2026-12-20T10:00:00.000Z`. */

@@ -23,7 +23,7 @@ export interface RetryPolicy<Target, Result> {
   readonly request: { readonly deadline: number; readonly signal?: AbortSignal | undefined };
   readonly isWrite: boolean;
   /** The next target. Undefined if none is known or all have rejected it; `wait` is called next. */
-  choose(): Target | undefined;
+  choose(retry: Retry<Target, Result>): Target | undefined;
   /** Whether two choices name the same target. By default they must be identical. */
   isSame?(a: Target, b: Target): boolean;
   /** Makes one attempt, which fails at its deadline. */
@@ -108,6 +108,21 @@ export class Retry<Target, Result> implements Attempts<Result> {
     });
   }
 
+  /** True if an attempt at this target has no result yet. */
+  isOpenAt(target: Target): boolean {
+    return this.#openAt(target) !== undefined;
+  }
+
+  /** The target of the attempt that the loop waits for. */
+  get awaited(): Target | undefined {
+    return this.#awaited?.target;
+  }
+
+  /** Treats the awaited attempt as rejected for this reason. The attempt stays open. */
+  interrupt(reason: MatrixError): void {
+    if (this.#awaited !== undefined) this.#handleRejection(reason, this.#awaited.target);
+  }
+
   /** Rejects `run` with this error, and cancels the open attempts. */
   cancel(error: MatrixError): void {
     this.#fail(error);
@@ -117,7 +132,7 @@ export class Retry<Target, Result> implements Attempts<Result> {
     if (this.#isOver) return;
     try {
       this.#checkWanted();
-      const target = this.#policy.choose();
+      const target = this.#policy.choose(this);
       if (target === undefined) {
         this.#wait(undefined);
         return;

@@ -136,6 +136,7 @@ export class CoreNode {
       clusterVersion: () => identity.reportedVersion,
       listener: {
         onShardChanged: (shardId) => this.data.link.onShardChanged(shardId),
+        onLeader: (route) => this.router.learnLeader(route),
         allocateIds: (count, splitReason) => this.data.link.allocateIds(count, splitReason),
         onMaybeStale: (shardId) => this.data.staleReplicas.suspect(shardId),
         onFatal,

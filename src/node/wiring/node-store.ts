@@ -33,12 +33,14 @@ export interface NodeStoreOptions {
 }
 
 /**
- * Heartbeat 150 ms, election 1 to 2 s (ADR 0009). An idle shard hibernates after 3 s (ADR 0018).
+ * Heartbeat 150 ms, lease 1 s, election 1.3 to 2 s (ADR 0009). An idle shard hibernates after 3 s
+ * (ADR 0018).
  */
 const TIMING = {
   tickMs: 50,
   heartbeatTicks: 3,
   electionTicks: 20,
+  silenceTicks: 26,
   quietTicks: 60,
   skipsCommitBroadcast: true,
 };

@@ -208,7 +208,7 @@ export const CONSENSUS: readonly Mutant[] = [
   {
     name: 'backlog-leads',
     text: 'A replica with a backlog keeps the leadership that it has won',
-    edits: [{ file: 'node/core/raft/leader.ts', replace: 'this.#yieldIfBehind();', by: '' }],
+    edits: [{ file: 'node/core/raft/leader.ts', replace: 'this.#yieldIfBehind(ticks);', by: '' }],
     scenario: 'slow-follower',
     check: /after the failover/,
     runsMax: 4,

@@ -24,6 +24,7 @@ export class FrameQueue<Item> {
   #bytes = 0;
   #isPaused = false;
   #isFlushComing = false;
+  #isEarlyFlushComing = false;
 
   constructor(options: FrameQueueOptions<Item>) {
     this.#options = options;
@@ -60,6 +61,16 @@ export class FrameQueue<Item> {
     if (this.#isPaused || this.isEmpty) return;
     if (!this.#options.write(this.#takeFrame())) this.#isPaused = true;
     this.#flushSoon();
+  }
+
+  /** Sends a frame as soon as the caller has finished, with all that it queues until then. */
+  flushEarly(): void {
+    if (this.#isEarlyFlushComing) return;
+    this.#isEarlyFlushComing = true;
+    queueMicrotask(() => {
+      this.#isEarlyFlushComing = false;
+      this.flush();
+    });
   }
 
   pause(): void {

@@ -3,10 +3,11 @@
 // that wins the pre-vote campaigns in a new term.
 
 import { assert } from '../../../lib/kernel/assert.ts';
-import type { ReplicaId } from '../../../lib/kernel/ids.ts';
-import { NO_ID } from '../../../lib/kernel/ids.ts';
+import type { ReplicaId, Term } from '../../../lib/kernel/ids.ts';
+import { isUpToDate, NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Core, Transition } from './core.ts';
-import type { Message, PreVoteResponse, VoteResponse } from './messages.ts';
+import type { Tick } from './election-timer.ts';
+import type { Message, PreVoteRequest, PreVoteResponse, VoteResponse } from './messages.ts';
 import { voteResult } from './quorum.ts';
 
 export class Candidate {
@@ -26,14 +27,24 @@ export class Candidate {
   /** Requests votes from all other voters. A sole voter wins its pre-vote immediately. */
   start(isTransfer: boolean): Transition | undefined {
     const core = this.#core;
-    for (const id of core.peers().filter((peer) => core.isVoter(peer))) {
-      const header = core.header(id);
-      const { last } = core.log;
-      if (this.role === 'candidate') core.send({ ...header, type: 'vote', last, isTransfer });
-      else core.send({ ...header, type: 'pre-vote', term: core.term + 1, last });
-    }
+    for (const id of core.peers()) if (core.isVoter(id)) this.#request(id, isTransfer);
     if (this.role === 'pre-candidate') this.#votes.set(core.id, true);
     return this.#count();
+  }
+
+  /**
+   * Repeats the pre-vote request to a rival that has a shorter log and so cannot win. The rival has
+   * probably ignored the first one, because its lease still held.
+   */
+  remind(rival: ReplicaId): void {
+    const isAwaited = this.#core.isVoter(rival) && !this.#votes.has(rival);
+    if (this.role === 'pre-candidate' && isAwaited) this.#request(rival, false);
+  }
+
+  /** Orders two pre-candidates the same way on both: by their logs, and then by their ranks. */
+  isOutrankedBy({ from, last, term }: PreVoteRequest): boolean {
+    const { id, log } = this.#core;
+    return !isUpToDate(log.last, last) || rankOf(from, term) > rankOf(id, term);
   }
 
   step(message: Message): Transition | undefined {
@@ -44,8 +55,8 @@ export class Candidate {
     return this.#count();
   }
 
-  tick(): Transition | undefined {
-    if (!this.#core.timer.tick()) return undefined;
+  tick(tick: Tick): Transition | undefined {
+    if (!this.#core.timer.tick(tick)) return undefined;
     // The configuration may have changed since the election started.
     if (this.#core.canCampaign()) return { to: 'pre-candidate' };
     return { to: 'follower', leader: NO_ID };
@@ -62,6 +73,14 @@ export class Candidate {
   confChanged(): Transition | undefined {
     if (!this.#core.isVoter(this.#core.id)) return { to: 'follower', leader: NO_ID };
     return this.#count();
+  }
+
+  #request(to: ReplicaId, isTransfer: boolean): void {
+    const core = this.#core;
+    const header = core.header(to);
+    const { last } = core.log;
+    if (this.role === 'candidate') core.send({ ...header, type: 'vote', last, isTransfer });
+    else core.send({ ...header, type: 'pre-vote', term: core.term + 1, last });
   }
 
   /** False for a response to an earlier election or to the other election phase. */
@@ -83,4 +102,9 @@ export class Candidate {
           : { to: 'candidate', isTransfer: false };
     }
   }
+}
+
+/** A Fibonacci hash. By plain ids, one store would win the ties of all shards. */
+function rankOf(id: ReplicaId, term: Term): number {
+  return Math.imul(id + term, 0x9e37_79b1);
 }

@@ -4,7 +4,8 @@
 import { assert } from '../../../lib/kernel/assert.ts';
 import type { LogIndex, ReplicaId, Term } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
-import { between, type Random } from '../../../lib/kernel/random.ts';
+import type { Random } from '../../../lib/kernel/random.ts';
+import { ElectionTimer, type ElectionTiming } from './election-timer.ts';
 import type { Log } from './log.ts';
 import type { ConfState, Entry, HardState, SentMessage } from './messages.ts';
 import { Outbox } from './outbox.ts';
@@ -22,12 +23,9 @@ export interface RaftLimits {
   readonly applyBytesMax: number;
 }
 
-export interface RaftOptions {
+export interface RaftOptions extends ElectionTiming {
   readonly id: ReplicaId;
   readonly random: Random;
-  /** Election timeouts are randomized within [electionTicks, 2 * electionTicks). */
-  readonly electionTicks: number;
-  readonly heartbeatTicks: number;
   /** Idle ticks after which the group may hibernate. Omit it to disable hibernation. */
   readonly quietTicks?: number;
   /**
@@ -59,6 +57,8 @@ export class Core {
   isInstalling = false;
   /** True once the node has begun to shut down. */
   isStopping = false;
+  /** True if the replica has let a rival go first, in this term and since it last had a leader. */
+  hasYielded = false;
   #conf: ConfState;
   #peers: readonly ReplicaId[];
   #term: Term;
@@ -129,6 +129,7 @@ export class Core {
     assert(term > this.#term, () => `Term ${term} is not newer than ${this.#term}`);
     this.#term = term;
     this.#vote = NO_ID;
+    this.hasYielded = false;
   }
 
   voteFor(id: ReplicaId): void {
@@ -175,67 +176,4 @@ export class Core {
 
 function peersOf(id: ReplicaId, { voters, learners }: ConfState): readonly ReplicaId[] {
   return [...voters, ...learners].filter((peer) => peer !== id).sort((a, b) => a - b);
-}
-
-/**
- * The election timeout and the leader lease. The timeout is randomized for each attempt to break
- * repeated split votes (Raft 5.2). The lease lasts one minimum election timeout from the last
- * message of the leader. While it holds, the replica supports no other candidate (thesis 4.2.3).
- */
-class ElectionTimer {
-  readonly #options: RaftOptions;
-  #timeout = 0;
-  #remaining = 0;
-  #lease = 0;
-
-  constructor(options: RaftOptions) {
-    this.#options = options;
-    this.reset();
-  }
-
-  /** True if the leader made contact within the minimum election timeout. */
-  get isLeased(): boolean {
-    return this.#lease > 0;
-  }
-
-  /** On a role change: picks a new random timeout and drops the lease. */
-  reset(): void {
-    const ticks = this.#options.electionTicks;
-    this.#timeout = between(this.#options.random, ticks, 2 * ticks - 1);
-    this.#remaining = this.#timeout;
-    this.#lease = 0;
-  }
-
-  /** Restarts the current timeout, for example after granting a vote. */
-  restart(): void {
-    this.#remaining = this.#timeout;
-  }
-
-  leaderContacted(): void {
-    this.restart();
-    this.#lease = this.#options.electionTicks;
-  }
-
-  /** The leader is known to be down: drops the lease and times out after a short random delay. */
-  lostLeader(): void {
-    this.#lease = 0;
-    const soon = between(this.#options.random, 1, 2 * this.#options.heartbeatTicks);
-    this.#remaining = Math.min(this.#remaining, soon);
-  }
-
-  /**
-   * Accounts for ticks that were not delivered. Leaves at least one tick of the timeout, so that it
-   * expires in `tick`.
-   */
-  skip(ticks: number): void {
-    this.#lease = Math.max(this.#lease - ticks, 0);
-    this.#remaining = Math.max(this.#remaining - ticks, 1);
-  }
-
-  /** Returns true when the timeout has expired. */
-  tick(): boolean {
-    this.#lease = Math.max(this.#lease - 1, 0);
-    this.#remaining = Math.max(this.#remaining - 1, 0);
-    return this.#remaining === 0;
-  }
 }

@@ -5,6 +5,7 @@ import { assert } from '../../../lib/kernel/assert.ts';
 import type { EntryId, ReplicaId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Core, Transition } from './core.ts';
+import type { Tick } from './election-timer.ts';
 import type {
   AppendRequest,
   HeartbeatRequest,
@@ -71,12 +72,12 @@ export class Follower {
     }
   }
 
-  tick(): Transition | undefined {
-    if (!this.#core.timer.tick()) return undefined;
+  tick(tick: Tick): Transition | undefined {
+    if (!this.#core.timer.tick(tick)) return undefined;
     // Let other replicas campaign first, but only briefly: this one may have the longest log.
     const { avoidsLeadership, options } = this.#core;
     if (avoidsLeadership && this.#postponedTicks < options.electionTicks / 2) {
-      this.#postponedTicks += 1;
+      this.#postponedTicks += tick.ticks;
       return undefined;
     }
     if (this.#core.canCampaign()) return { to: 'pre-candidate' };
@@ -101,10 +102,10 @@ export class Follower {
       outbox.addReport({ backlog: { applied: log.applied, bytes: log.unappliedBytes } });
   }
 
-  leaderLost(): void {
+  leaderLost(ticksMax?: number): void {
     this.#isHibernating = false;
     this.#leader = NO_ID;
-    this.#core.timer.lostLeader();
+    this.#core.timer.lostLeader(ticksMax);
   }
 
   /**
@@ -132,6 +133,7 @@ export class Follower {
     assert(term === this.#core.term, 'A follower must obey only the leader of its own term');
     this.#leader = from;
     this.#postponedTicks = 0;
+    this.#core.hasYielded = false;
     this.#core.timer.leaderContacted();
   }
 

@@ -6,6 +6,7 @@ import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import type { EntryId, LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { Core, Transition } from './core.ts';
+import type { Tick } from './election-timer.ts';
 import { sizeOf } from './log.ts';
 import type { HeartbeatResponse, Message } from './messages.ts';
 import { Reads } from './reads.ts';
@@ -170,25 +171,26 @@ export class Leader {
     }
   }
 
-  tick(): Transition | undefined {
+  tick(tick: Tick): Transition | undefined {
+    const { ticks, graceTicks } = tick;
     const { electionTicks, heartbeatTicks } = this.#core.options;
-    this.#hibernation.tick(this.#activity());
-    this.#heartbeatTicks += 1;
+    this.#hibernation.tick(ticks, this.#activity());
+    this.#heartbeatTicks += ticks;
     if (this.#heartbeatTicks >= heartbeatTicks) {
       this.#heartbeatTicks = 0;
       this.#isHeartbeatLate = this.#isHeartbeatDue;
       this.#isHeartbeatDue = true;
     }
-    this.#transferTicks += 1;
-    if (this.#transferTicks >= electionTicks) this.#transferee = NO_ID;
-    this.#checkTicks += 1;
+    this.#transferTicks += ticks;
+    if (this.#transferTicks >= electionTicks + graceTicks) this.#transferee = NO_ID;
+    this.#checkTicks += ticks;
     if (this.#checkTicks >= electionTicks) {
       this.#checkTicks = 0;
       this.#hibernation.clearResponses();
       if (!this.replication.checkQuorum()) return STEP_DOWN;
     }
-    this.replication.tick();
-    this.#yieldIfBehind();
+    this.replication.tick(tick);
+    this.#yieldIfBehind(ticks);
     return undefined;
   }
 
@@ -196,11 +198,11 @@ export class Leader {
    * Transfers the leadership to a follower without a backlog if this new leader has one. A replica
    * with a backlog can win an election, but serves nothing until it has applied the backlog.
    */
-  #yieldIfBehind(): void {
+  #yieldIfBehind(ticks: number): void {
     const { log, term, options } = this.#core;
     if (!log.hasBacklog || !this.isReadReady || log.term(log.applied) === term) return;
     // The followers need time to learn of the commit, and to report their own backlogs.
-    this.#recoveryTicks += 1;
+    this.#recoveryTicks += ticks;
     if (this.#recoveryTicks < options.heartbeatTicks || this.#transferee !== NO_ID) return;
     const next = this.#core.peers().find((id) => this.replication.mayLead(id) && this.#isReady(id));
     if (next !== undefined) this.transferTo(next);
@@ -312,9 +314,9 @@ class Hibernation {
     return this.#ticks >= this.#ticksMin && this.#activity === activity();
   }
 
-  tick(activity: number | undefined): void {
+  tick(ticks: number, activity: number | undefined): void {
     if (activity === undefined || activity !== this.#activity) this.reset();
-    else this.#ticks += 1;
+    else this.#ticks += ticks;
     this.#activity = activity;
   }
 

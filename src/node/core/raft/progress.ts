@@ -7,6 +7,7 @@
 // its unapplied log (ADR 0004).
 
 import type { LogIndex } from '../../../lib/kernel/ids.ts';
+import type { Tick } from './election-timer.ts';
 import { sizeOf } from './log.ts';
 import type { Entry, FollowerReport } from './messages.ts';
 
@@ -65,6 +66,7 @@ export class Progress {
   #report = NO_REPORT;
   /** The ticks for which the follower still counts as active without another response. */
   #activeTicks = 0;
+  #isRecentlyActive = false;
   #isUnreachable = false;
   /** For this many more ticks, the leader sends the follower each new commit index at once. */
   commitTicks = 0;
@@ -75,7 +77,7 @@ export class Progress {
   }
 
   get isRecentlyActive(): boolean {
-    return this.#activeTicks > 0;
+    return this.#isRecentlyActive;
   }
 
   get isAvailable(): boolean {
@@ -156,11 +158,13 @@ export class Progress {
 
   markActive(ticks: number): void {
     this.#activeTicks = ticks;
+    this.#isRecentlyActive = true;
   }
 
-  tick(): void {
-    this.#activeTicks = Math.max(this.#activeTicks - 1, 0);
-    this.commitTicks = Math.max(this.commitTicks - 1, 0);
+  tick({ ticks, graceTicks }: Tick): void {
+    this.#activeTicks -= ticks;
+    if (this.#activeTicks + graceTicks <= 0) this.#isRecentlyActive = false;
+    this.commitTicks = Math.max(this.commitTicks - ticks, 0);
   }
 
   /** Stores the report that every response carries, and marks the follower as reachable. */

@@ -5,10 +5,11 @@
 // Features: PreVote, CheckQuorum with a leader lease for votes, ReadIndex, learners, leader
 // transfer, and single-member configuration changes that take effect when they are applied.
 //
-// `core.ts` holds the state that all roles share, including `log.ts` and `outbox.ts`. The roles are
-// in `follower.ts`, `candidate.ts` and `leader.ts`. The leader uses `reads.ts` and
-// `replication.ts`, which keeps a `progress.ts` per follower. The golden scripts in `testdata` show
-// the effect of a code change, and `raft.golden.test.ts` explains how to run and regenerate them.
+// `core.ts` holds the state that all roles share, including `log.ts`, `outbox.ts` and
+// `election-timer.ts`. The roles are in `follower.ts`, `candidate.ts` and `leader.ts`. The leader
+// uses `reads.ts` and `replication.ts`, which keeps a `progress.ts` per follower. The golden
+// scripts in `testdata` show the effect of a code change, and `raft.golden.test.ts` explains how to
+// run and regenerate them.
 
 import { assert } from '../../../lib/kernel/assert.ts';
 import type { EntryId, LogIndex, ReplicaId, Term } from '../../../lib/kernel/ids.ts';
@@ -18,6 +19,7 @@ import type { RaftOptions, Transition } from './core.ts';
 import { Core } from './core.ts';
 import type { RaftState } from './durable-state.ts';
 import { checkDurableState } from './durable-state.ts';
+import { type ElectionTiming, PUNCTUAL_TICK, type Tick } from './election-timer.ts';
 import { Follower } from './follower.ts';
 import { Leader } from './leader.ts';
 import { Log } from './log.ts';
@@ -33,7 +35,7 @@ import type {
 } from './messages.ts';
 import type { ProgressStatus } from './progress.ts';
 
-export type { ProgressStatus };
+export type { ElectionTiming, ProgressStatus, Tick };
 
 export type ProposeResult =
   /** The entries were appended consecutively, starting at `first`. They are not committed yet. */
@@ -86,7 +88,7 @@ interface InflightReady {
 /**
  * # Usage
  *
- * The caller invokes `tick()` at a fixed interval, `step()` for each incoming message, and
+ * The caller invokes `tick()` as time passes, `step()` for each incoming message, and
  * `propose()` or `readIndex()` for client requests. Whenever `hasReady()` is true, it takes a
  * `Ready` and processes it in this order:
  *
@@ -159,8 +161,8 @@ export class Raft {
     else if (this.#passesLease(message)) this.#stepInTerm(message);
   }
 
-  tick(): void {
-    this.#changeRole(this.#role.tick());
+  tick(tick: Tick = PUNCTUAL_TICK): void {
+    this.#changeRole(this.#role.tick(tick));
   }
 
   /** Makes a leader's heartbeat due at its next tick, so that many groups send theirs together. */
@@ -248,9 +250,9 @@ export class Raft {
     this.#core.isStopping = true;
   }
 
-  /** Reports that the leader's process is down, so that a pre-vote starts early. */
-  leaderLost(): void {
-    if (this.#role.role === 'follower') this.#role.leaderLost();
+  /** Reports that the leader's process is down, so that a pre-vote starts within `ticksMax`. */
+  leaderLost(ticksMax?: number): void {
+    if (this.#role.role === 'follower') this.#role.leaderLost(ticksMax);
   }
 
   /**
@@ -512,14 +514,34 @@ export class Raft {
       // A grant echoes the proposed term. A rejection carries the local term.
       const term = granted ? request.term : core.term;
       core.send({ ...header, term, type: 'pre-vote-response', granted });
+      if (granted) this.#yieldTo(request);
+      else if (!isLogUpToDate && this.#role instanceof Candidate) this.#role.remind(request.from);
       return;
     }
+    // A rival in the same term: the vote may be split, so do not wait a whole timeout for it.
+    if (this.#role.role === 'candidate') core.timer.shorten();
     if (granted) {
       assert(request.term === core.term, 'A vote must be cast in the term of its candidate');
       core.voteFor(request.from);
       core.timer.restart();
     }
     core.send({ ...header, type: 'vote-response', granted });
+  }
+
+  /**
+   * Lets a rival that was granted a pre-vote go first, because two candidates would split the vote.
+   * The wait is short and is not repeated, because the rival may die, or receive no responses.
+   */
+  #yieldTo(request: PreVoteRequest): void {
+    const core = this.#core;
+    if (core.hasYielded || request.term === core.term) return;
+    if (this.#role.role === 'pre-candidate') {
+      if (!this.#role.isOutrankedBy(request)) return;
+      this.#become({ to: 'follower', leader: NO_ID });
+      core.timer.shorten();
+    }
+    core.hasYielded = true;
+    core.timer.extend();
   }
 
   #canVoteFor(request: PreVoteRequest | VoteRequest): boolean {

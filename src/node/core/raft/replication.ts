@@ -5,6 +5,7 @@
 import { assert, must } from '../../../lib/kernel/assert.ts';
 import type { LogIndex, ReplicaId } from '../../../lib/kernel/ids.ts';
 import type { Core } from './core.ts';
+import type { Tick } from './election-timer.ts';
 import type { AppendResponse, Entry, FollowerReport, HeartbeatResponse } from './messages.ts';
 import type { ProgressStatus } from './progress.ts';
 import { Progress } from './progress.ts';
@@ -62,11 +63,11 @@ export class Replication {
     return active === 1;
   }
 
-  tick(): void {
+  tick(tick: Tick): void {
     const { log, options } = this.#core;
-    for (const progress of this.#followers.values()) progress.tick();
-    this.#markTicks += 1;
-    if (this.#markTicks < options.electionTicks / 2) return;
+    for (const progress of this.#followers.values()) progress.tick(tick);
+    this.#markTicks += tick.ticks;
+    if (this.#markTicks < options.electionTicks / 2 + tick.graceTicks) return;
     this.#markTicks = 0;
     this.#appliedMarks = { current: log.applied, previous: this.#appliedMarks.current };
   }

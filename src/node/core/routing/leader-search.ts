@@ -1,9 +1,10 @@
 // The retry policy that delivers one operation to the current leader of its shard: directly if the
 // local replica leads, and otherwise with one RPC to another store. After a rejection it follows a
 // newer route or leader hint, tries another replica, or backs off (lesson 10). A read may try the
-// local follower first (ADR 0069).
+// local follower first (ADR 0069). News of another leader ends any wait (ADR 0039).
 
 import { forgetOldest } from '../../../lib/collections/forget-oldest.ts';
+import { must } from '../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError, type MatrixErrorOptions } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ShardId, type StoreId } from '../../../lib/kernel/ids.ts';
@@ -25,6 +26,7 @@ import type { RouteFinder } from './route-finder.ts';
 import type { RoutingLimits } from './routing-limits.ts';
 import { type Operation, type OperationTable, toShardRequest } from './shard-operation.ts';
 import { type StalledCall, type StalledCalls, tooManyStalled } from './stalled-calls.ts';
+import type { WaitingCall, WaitingCalls } from './waiting-calls.ts';
 
 /** The state that all operations on a node share. */
 export interface RoutingContext {
@@ -39,6 +41,7 @@ export interface RoutingContext {
   readonly finder: RouteFinder;
   readonly suspects: SuspectStores;
   readonly stalled: StalledCalls;
+  readonly waiting: WaitingCalls;
   readonly operations: OperationTable;
 }
 
@@ -61,10 +64,15 @@ const NO_READS: readonly LocalRead[] = [];
 const NO_STORES: ReadonlySet<StoreId> = new Set();
 /** An overloaded call fails this early, so that a caller with the same deadline learns why. */
 const RESPONSE_MS = 100;
+/** Interrupts an attempt at a former leader, which may still apply it. */
+const NEW_LEADER = new MatrixError('NOT_LEADER', 'The shard has a new leader', {
+  outcome: 'unknown',
+});
 
-export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result> {
+export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result>, WaitingCall {
   readonly request: CallContext;
   readonly isWrite: boolean;
+  shardId: ShardId = NO_ID;
   readonly #context: RoutingContext;
   readonly #call: ShardCall<Request, Result>;
   readonly #key: Uint8Array;
@@ -90,6 +98,11 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
   #isLeaderless = false;
   /** The timeout of a store that may lead. The final error cites it instead of later rejections. */
   #silence: MatrixError | undefined;
+  /** Set once the call is in `WaitingCalls`. A call that the local leader serves never is. */
+  #retry: Retry<Target, Result> | undefined;
+  #endBackoff: (() => void) | undefined;
+  /** True if the node has learned of a leader since the last target was chosen. */
+  #hasNewLeader = false;
 
   constructor(context: RoutingContext, call: ShardCall<Request, Result>, request: CallContext) {
     this.request = request;
@@ -100,8 +113,9 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     this.#startedAt = context.clock.now();
   }
 
-  choose(): Target | undefined {
+  choose(retry: Retry<Target, Result>): Target | undefined {
     const key = this.#key;
+    this.#hasNewLeader = false;
     // Fast path: the client library sends most requests to the node that leads their shard.
     const store = this.#context.localStore();
     if (store !== undefined && !this.#tried.has(store.storeId)) {
@@ -115,7 +129,24 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { stalled } = this.#context;
     if (this.#generation === 0 && stalled.isFull && stalled.has(meta.id))
       this.#stall(meta.id, new MatrixError('UNAVAILABLE', 'Earlier calls still wait for it'));
-    return this.#failure === undefined ? this.#likelyLeader(meta) : undefined;
+    if (this.#failure !== undefined) return undefined;
+    this.shardId = meta.id;
+    this.#retry = retry;
+    this.#context.waiting.add(this);
+    const target = this.#likelyLeader(meta);
+    return target === undefined || this.#keepsAsking(target, retry) ? undefined : target;
+  }
+
+  leaderChanged(): void {
+    const retry = must(this.#retry, 'A waiting call must have chosen a target');
+    const { awaited } = retry;
+    const { cache, localStore } = this.#context;
+    this.#hasNewLeader = true;
+    this.#tried = NO_STORES;
+    this.#endBackoff?.();
+    // A local replica rejects the call by itself, if it has to.
+    if (awaited === undefined || awaited.storeId === localStore()?.storeId) return;
+    if (awaited.storeId !== cache.leaderOf(this.shardId)?.storeId) retry.interrupt(NEW_LEADER);
   }
 
   isSame(a: Target, b: Target): boolean {
@@ -158,6 +189,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
       return false;
     }
     this.#attempts += 1;
+    if (this.request.isSingleAttempt === true && error === NEW_LEADER) this.#failure = error;
+    if (error === NEW_LEADER) return this.#failure !== undefined;
     this.#isLeaderless = code === 'NOT_LEADER' && hint?.leader === undefined;
     if (this.#isLeaderless) this.#silence = undefined;
     else if (code === 'TIMEOUT') this.#silence = error;
@@ -171,7 +204,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
       if ((hint?.shards ?? []).length > 0) this.#hintSource = storeId;
     }
     // After a routing update the same store may be right, because only the generation was stale.
-    const isWorthAnother = isUpdated && this.#hintSource === storeId;
+    // A rejection may also be older than the store's election.
+    const isWorthAnother = (isUpdated && this.#hintSource === storeId) || this.#leadsSince(storeId);
     if (!isWorthAnother && code !== 'OVERLOADED') this.#tried = new Set([...this.#tried, storeId]);
     // This is the right store, but it is temporarily unable to serve the request.
     const isBusy = code === 'OVERLOADED' || (code === 'OUTCOME_UNKNOWN' && error.retry === 'later');
@@ -185,6 +219,7 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     if (this.#stalled !== undefined) this.#context.stalled.delete(this.#stalled);
     this.#stalled = undefined;
     this.#isOver = true;
+    if (this.#retry !== undefined) this.#context.waiting.delete(this);
   }
 
   async wait(retry: Retry<Target, Result>): Promise<void> {
@@ -219,7 +254,8 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
     const { deadline } = this.request;
     const leftMs =
       deadline - Math.min(RESPONSE_MS, (deadline - this.#startedAt) / 10) - clock.now();
-    if (!isOverloaded || delayMs < leftMs) return await retry.sleep(delayMs);
+    if (!isOverloaded) return await this.#backOff(retry, delayMs);
+    if (delayMs < leftMs) return await retry.sleep(delayMs);
     await retry.sleep(leftMs);
     throw retry.timeout();
   }
@@ -233,6 +269,28 @@ export class LeaderSearch<Request, Result> implements RetryPolicy<Target, Result
       ...options,
       cause,
     });
+  }
+
+  #backOff(retry: Retry<Target, Result>, delayMs: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#endBackoff = resolve;
+      retry.sleep(delayMs).then(resolve, reject);
+    });
+  }
+
+  #leadsSince(storeId: StoreId): boolean {
+    return this.#hasNewLeader && this.#context.cache.leaderOf(this.shardId)?.storeId === storeId;
+  }
+
+  /**
+   * True if the call should ask the other replicas again instead of waiting for its overdue attempt
+   * at this target. A node without a replica has no other way to learn of a new leader.
+   */
+  #keepsAsking(target: Target, retry: Retry<Target, Result>): boolean {
+    const { localStore, suspects } = this.#context;
+    if (this.#attempts === 0 || !retry.isOpenAt(target)) return false;
+    const isDoubted = this.#isLeaderless || suspects.has(target.storeId);
+    return isDoubted && localStore()?.routeAt(this.#key) === undefined;
   }
 
   #localRead(store: LocalStore, { meta, leaderReplicaId }: LocalRoute): LocalRead | undefined {

@@ -36,12 +36,18 @@ export interface LeaderHint {
 
 export class RouteCache {
   readonly #routesMax: number;
+  readonly #onLeader: ((shardId: ShardId) => void) | undefined;
   readonly #pieces = new RangeList<Piece>();
   readonly #leaders = new Map<ShardId, LeaderHint>();
   /** The index of the next piece to evict when the cache is full. It rotates through all pieces. */
   #evictAt = 0;
 
-  constructor(options: { readonly routesMax: number }) {
+  constructor(options: {
+    readonly routesMax: number;
+    /** Called when a shard's leader is new to the cache. */
+    readonly onLeader?: (shardId: ShardId) => void;
+  }) {
+    this.#onLeader = options.onLeader;
     this.#routesMax = options.routesMax;
   }
 
@@ -102,6 +108,7 @@ export class RouteCache {
     this.#leaders.delete(shardId);
     this.#leaders.set(shardId, leader);
     forgetOldest(this.#leaders, this.#routesMax);
+    this.#onLeader?.(shardId);
   }
 
   #dropOne(kept: ShardMeta): void {

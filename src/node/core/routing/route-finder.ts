@@ -44,7 +44,8 @@ export class RouteFinder {
     const local = localStore()?.routeAt(key);
     const cached = cache.at(key);
     if (local === undefined) return cached;
-    this.#learnLocal(local, cached);
+    if (cached !== local.meta) cache.insert(local.meta);
+    this.learnLeader(local);
     return cached === local.meta ? cached : cache.at(key);
   }
 
@@ -101,10 +102,10 @@ export class RouteFinder {
     return true;
   }
 
-  #learnLocal(local: LocalRoute, cached: ShardMeta | undefined): void {
+  /** Caches the leader that a local replica knows. */
+  learnLeader(local: LocalRoute): void {
     const { cache } = this.#options;
     const { meta, term } = local;
-    if (cached !== meta) cache.insert(meta);
     if (local.leaderReplicaId === NO_ID) return;
     const leader = replicaById(meta, local.leaderReplicaId);
     if (leader === undefined) return;

@@ -20,7 +20,7 @@ import { SharedTimers } from '../../../lib/retry/shared-timers.ts';
 import type { AddressBook } from '../../prophet/client/address-book.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
-import type { LocalStore } from '../store/local-store.ts';
+import type { LocalRoute, LocalStore } from '../store/local-store.ts';
 import type { Transport } from '../transport/transport.ts';
 import type { CallContext } from './call-context.ts';
 import { LeaderSearch, type RoutingContext, SuspectStores } from './leader-search.ts';
@@ -29,6 +29,7 @@ import { RouteFinder } from './route-finder.ts';
 import { ROUTING_LIMITS, type RoutingLimits } from './routing-limits.ts';
 import { type Operation, OperationTable } from './shard-operation.ts';
 import { StalledCalls } from './stalled-calls.ts';
+import { WaitingCalls } from './waiting-calls.ts';
 
 export interface RouterOptions {
   readonly clock: Clock;
@@ -66,7 +67,11 @@ export class Router implements PlaceService {
   constructor(options: RouterOptions) {
     const { clock, random, observer, localStore, transport, addressBook, prophet } = options;
     const limits = { ...ROUTING_LIMITS, ...options.limits };
-    const cache = new RouteCache({ routesMax: limits.routes });
+    const waiting = new WaitingCalls(clock);
+    const cache = new RouteCache({
+      routesMax: limits.routes,
+      onLeader: (shardId) => waiting.leaderChanged(shardId),
+    });
     this.#prophet = prophet;
     this.#context = {
       clock,
@@ -77,6 +82,7 @@ export class Router implements PlaceService {
       transport,
       addressBook,
       cache,
+      waiting,
       operations: this.operations,
       finder: new RouteFinder({ clock, observer, limits, cache, localStore, prophet }),
       suspects: new SuspectStores({ clock, lastsMs: limits.suspicionMs }),
@@ -97,6 +103,11 @@ export class Router implements PlaceService {
 
   get inFlight(): number {
     return this.#inFlight;
+  }
+
+  /** Takes the leader that a local replica has learned, and wakes the calls that wait for it. */
+  learnLeader(route: LocalRoute): void {
+    this.#context.finder.learnLeader(route);
   }
 
   /** The key's shard if its route is cached. The route may be stale. */

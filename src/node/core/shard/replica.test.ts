@@ -467,7 +467,7 @@ test('lesson 7: a replica that applies its own removal writes a tombstone and st
   assert.deepEqual([record.state, record.minReplicaId], ['tombstone', 11]);
   assert.deepEqual(
     rig.effects.map(({ type }) => type),
-    ['removed'],
+    ['leader', 'removed'],
   );
   assert.equal(isOnDisk(rig, 'b'), false, 'what comes behind the removal is not applied');
   rig.replica.tick();

@@ -21,7 +21,13 @@ import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import { Slice } from '../../../lib/kernel/steps.ts';
 import type { Ready, SentMessage, SnapshotRequest } from '../raft/messages.ts';
-import { type ProposeResult, Raft, type RaftStatus } from '../raft/raft.ts';
+import {
+  type ElectionTiming,
+  type ProposeResult,
+  Raft,
+  type RaftStatus,
+  type Tick,
+} from '../raft/raft.ts';
 import { Applier } from './applier.ts';
 import { type ConfChange, committedRemoval, encodeConfChange } from './conf-change.ts';
 import { FlushSchedule } from './flush-schedule.ts';
@@ -37,9 +43,7 @@ import { type MetaRecord, putApplyState, putMeta } from './shard-records.ts';
 import type { Effect, Turn } from './turn.ts';
 
 /** Durations are in store ticks. `RaftOptions` documents each field. */
-export interface ReplicaTiming {
-  readonly electionTicks: number;
-  readonly heartbeatTicks: number;
+export interface ReplicaTiming extends ElectionTiming {
   readonly quietTicks?: number;
   readonly skipsCommitBroadcast?: boolean;
 }
@@ -178,12 +182,12 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     this.#raft.step(message);
   }
 
-  tick(): void {
+  tick(tick?: Tick): void {
     const now = this.#clock.now();
     this.#proposals.expire(now);
     this.#reads.expire(now);
     if (this.#isInstalling) return;
-    this.#raft.tick();
+    this.#raft.tick(tick);
     if (this.#raft.leader === NO_ID) this.#leaderlessSince ??= now;
     this.#flushes.tick(now);
   }
@@ -292,8 +296,8 @@ export class Replica<Machine extends StateMachine = StateMachine> {
   }
 
   /** Reports that the leader's process is down, which shortens the election timeout. */
-  leaderLost(): void {
-    this.#raft.leaderLost();
+  leaderLost(ticksMax?: number): void {
+    this.#raft.leaderLost(ticksMax);
   }
 
   peerUnreachable(replicaId: ReplicaId): void {
@@ -461,6 +465,7 @@ export class Replica<Machine extends StateMachine = StateMachine> {
     }
     if (leader === NO_ID) return;
     this.#hasSeenLeader = true;
+    turn.effect({ type: 'leader', shardId: this.shardId });
     if (leader === this.replicaId) this.#leaderSince = this.#clock.now();
     const leaderStore = replicaById(this.meta, leader)?.storeId;
     this.#observer.log.info(

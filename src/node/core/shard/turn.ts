@@ -42,6 +42,8 @@ export type Effect =
       readonly kind: ShardKind;
       readonly event: unknown;
     }
+  /** The replica has learned of a leader, for which calls may be waiting. */
+  | { readonly type: 'leader'; readonly shardId: ShardId }
   /** The leader, members or range changed, which must be reported to Prophet. */
   | { readonly type: 'changed'; readonly shardId: ShardId };
 

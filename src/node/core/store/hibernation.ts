@@ -16,17 +16,21 @@ import {
   type ShardId,
   type StoreId,
 } from '../../../lib/kernel/ids.ts';
+import type { Tick } from '../raft/raft.ts';
 import type { ReplicaDescriptor } from '../shard/model/shard-meta.ts';
 import type { Replica, ReplicaTiming } from '../shard/replica.ts';
 import { describeShard } from './describe-shard.ts';
 import type { LocalShard } from './local-store.ts';
+import type { PeerSilence } from './peer-silence.ts';
 import type { RaftMessages } from './raft-messages.ts';
 import type { StoreContext } from './store-context.ts';
+import { isDue } from './tick-meter.ts';
 import type { TurnLoop } from './turn-loop.ts';
 
 export interface HibernationOptions extends Pick<StoreContext, 'host'> {
   readonly messages: Pick<RaftMessages, 'resetContactTime'>;
   readonly loop: Pick<TurnLoop, 'enqueue'>;
+  readonly silence: Pick<PeerSilence, 'isSilent' | 'markSilent'>;
   readonly timing: ReplicaTiming;
 }
 
@@ -45,7 +49,6 @@ export type IsLost = (shardId: ShardId, replica: ReplicaDescriptor) => boolean;
 
 /** A peer store, tracked while a local hibernating replica depends on it. */
 interface Neighbour {
-  ticksSinceContact: number;
   /** In the order in which they started hibernating. */
   readonly leaders: Set<Hibernating>;
   readonly followers: Set<Hibernating>;
@@ -57,7 +60,10 @@ const ROTATION_QUIET_PERIODS = 10;
 const MISSED_ROTATIONS = 2.25;
 /** Election timeouts without contact from a store before its dependents wake without a request. */
 const PEER_TIMEOUT_ELECTIONS = 2;
-/** The wake rate per unreachable store, and at startup: 200 replicas per second. */
+/**
+ * The wake rate per unreachable store, and at startup: 200 replicas per second. It counts runs of
+ * the timer, so a busy node wakes fewer.
+ */
 const WOKEN_PER_TICK = 10;
 
 export class Hibernation {
@@ -75,6 +81,7 @@ export class Hibernation {
   readonly #rotationTicks: number;
   readonly #peerTimeoutTicks: number;
   #ticks = 0;
+  #rotatedAt = 0;
 
   constructor(options: HibernationOptions) {
     this.#options = options;
@@ -127,6 +134,12 @@ export class Hibernation {
     else this.#wake(idle);
   }
 
+  /** Wakes a hibernating follower if its leader's store is silent. */
+  checkLeader(shardId: ShardId): void {
+    const idle = this.#hibernating.get(shardId);
+    if (idle !== undefined && this.#isLeaderUnreachable(idle)) this.#suspect(idle);
+  }
+
   forget(shardId: ShardId): void {
     const idle = this.#hibernating.get(shardId);
     if (idle !== undefined) this.#remove(idle);
@@ -138,25 +151,18 @@ export class Hibernation {
       const lost = replica.meta.replicas.filter((peer) => isLost(replica.shardId, peer));
       for (const { storeId } of lost) {
         if (!storeIds.includes(storeId)) continue;
-        this.#neighbour(storeId).ticksSinceContact = this.#peerTimeoutTicks;
+        this.#options.silence.markSilent(storeId, this.#peerTimeoutTicks);
       }
     }
   }
 
-  /** A Raft message proves that the sender's store loop and disk are working (ADR 0012). */
-  recordContact(storeId: StoreId): void {
-    const neighbour = this.#neighbours.get(storeId);
-    if (neighbour !== undefined) neighbour.ticksSinceContact = 0;
-  }
-
-  tick(): void {
+  tick(tick: Tick): void {
     const { heartbeatTicks } = this.#options.timing;
-    this.#ticks += 1;
-    for (const neighbour of this.#neighbours.values()) {
-      neighbour.ticksSinceContact += 1;
-      if (neighbour.ticksSinceContact >= this.#peerTimeoutTicks) this.#wakeDependents(neighbour);
+    this.#ticks += tick.ticks;
+    for (const [storeId, neighbour] of this.#neighbours) {
+      if (this.#hasTimedOut(storeId)) this.#wakeDependents(neighbour);
     }
-    if (this.#ticks % heartbeatTicks === 0) this.#rotateHeartbeats();
+    if (isDue(heartbeatTicks, this.#ticks, tick)) this.#rotateHeartbeats();
     this.#wakeOverdue();
     for (const replica of [...this.#starting].slice(0, WOKEN_PER_TICK)) this.#start(replica);
   }
@@ -171,8 +177,9 @@ export class Hibernation {
    * store that none of them reached.
    */
   #rotateHeartbeats(): void {
-    const { heartbeatTicks } = this.#options.timing;
-    const count = Math.ceil((this.#leaders.size * heartbeatTicks) / this.#rotationTicks);
+    const ticks = this.#ticks - this.#rotatedAt;
+    this.#rotatedAt = this.#ticks;
+    const count = Math.ceil((this.#leaders.size * ticks) / this.#rotationTicks);
     const reached = new Set<StoreId>();
     const broadcast = (idle: Hibernating): void => {
       for (const storeId of idle.storeIds) reached.add(storeId);
@@ -181,9 +188,9 @@ export class Hibernation {
       this.#wake(idle);
     };
     for (const idle of [...this.#leaders].slice(0, count)) broadcast(idle);
-    for (const [storeId, { leaders, ticksSinceContact }] of this.#neighbours) {
+    for (const [storeId, { leaders }] of this.#neighbours) {
       const [first] = leaders;
-      const isServed = reached.has(storeId) || ticksSinceContact >= this.#peerTimeoutTicks;
+      const isServed = reached.has(storeId) || this.#hasTimedOut(storeId);
       if (first !== undefined && !isServed) broadcast(first);
     }
   }
@@ -196,8 +203,11 @@ export class Hibernation {
 
   #isLeaderUnreachable({ replica, isLeader, leader, storeIds }: Hibernating): boolean {
     if (isLeader || replica.leader !== leader) return false;
-    const { electionTicks } = this.#options.timing;
-    return storeIds.some((storeId) => this.#neighbour(storeId).ticksSinceContact >= electionTicks);
+    return storeIds.some((storeId) => this.#options.silence.isSilent(storeId));
+  }
+
+  #hasTimedOut(storeId: StoreId): boolean {
+    return this.#options.silence.isSilent(storeId, this.#peerTimeoutTicks);
   }
 
   #wakeOverdue(): void {
@@ -217,7 +227,9 @@ export class Hibernation {
 
   /** Wakes a replica as if an election timeout had already elapsed without contact. */
   #suspect(idle: Hibernating): void {
-    idle.replica.wake(this.#options.timing.electionTicks);
+    const { electionTicks, heartbeatTicks } = this.#options.timing;
+    if (this.#isLeaderUnreachable(idle)) idle.replica.leaderLost(heartbeatTicks);
+    else idle.replica.wake(electionTicks);
     this.#wake(idle);
   }
 
@@ -244,7 +256,6 @@ export class Hibernation {
     const known = this.#neighbours.get(storeId);
     if (known !== undefined) return known;
     const neighbour = {
-      ticksSinceContact: 0,
       leaders: new Set<Hibernating>(),
       followers: new Set<Hibernating>(),
     };

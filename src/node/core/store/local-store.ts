@@ -58,6 +58,8 @@ export type StoreStep =
 export interface StoreListener {
   /** The leader, members or range of a local shard changed. Prophet should be notified soon. */
   onShardChanged(shardId: ShardId): void;
+  /** A local replica has learned of a leader, which may be itself. */
+  onLeader?(route: LocalRoute): void;
   /** Allocates consecutive ids from Prophet for a split. Resolves with the first. */
   allocateIds(count: number, splitReason?: string): Promise<number>;
   /**

@@ -20,6 +20,8 @@ export interface ShardService<Machine extends StateMachine = StateMachine, Event
   onEvent?(shardId: ShardId, event: Event): void;
   /** The leader, members or range of a shard of any kind have changed. */
   onChanged?(shardId: ShardId): void;
+  /** The local replica of a shard of any kind has learned of a leader, even as a follower. */
+  onLeader?(shardId: ShardId): void;
   /** The local replica of a shard of any kind was dropped. */
   onDropped?(shardId: ShardId): void;
   /** Reports completed writes to the engine, before any reader can see them. */

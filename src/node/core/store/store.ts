@@ -18,6 +18,7 @@ import {
 } from '../../../lib/kernel/ids.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
+import type { Tick } from '../raft/raft.ts';
 import { type ReplicaDescriptor, replicaOn, type ShardMeta } from '../shard/model/shard-meta.ts';
 import type { KindOf } from '../shard/model/state-machine.ts';
 import type { Replica, ReplicaTiming } from '../shard/replica.ts';
@@ -39,6 +40,7 @@ import type {
   StoreListener,
   StoreStep,
 } from './local-store.ts';
+import { PeerSilence } from './peer-silence.ts';
 import { RaftMessages } from './raft-messages.ts';
 import { confirmTerms, type TermPeers, type TermQuery } from './reads/confirm-terms.ts';
 import { FollowerReads } from './reads/follower-reads.ts';
@@ -71,6 +73,7 @@ import { SpaceReclaimer } from './space/space-reclaimer.ts';
 import type { StoreContext } from './store-context.ts';
 import { sampleStore } from './store-gauges.ts';
 import { type StepResult, takeStep } from './take-step.ts';
+import { isDue, TickMeter } from './tick-meter.ts';
 import { TurnLoop } from './turn-loop.ts';
 
 export interface StoreOptions {
@@ -113,6 +116,8 @@ const UNLIMITED: SpaceAccount = {
 };
 /** The interval between early election attempts of newly started replicas. */
 const EARLY_ELECTION_TICKS = 6;
+/** The grace after turns of about 80 ms. From here on, Raft messages wait for no further turn. */
+const LONG_TURN_GRACE_TICKS = 3;
 /** Heartbeats are aligned up to this many awake replicas. More would make their turn too long. */
 const ALIGNED_REPLICAS_MAX = 256;
 
@@ -133,6 +138,7 @@ export class Store implements LocalStore {
   readonly #messages: RaftMessages;
   readonly #rounds: StoreRounds;
   readonly #followerReads: FollowerReads;
+  readonly #silence: PeerSilence;
   readonly #hibernation: Hibernation;
   readonly #appends: AppendAdmission;
   readonly #sender: SnapshotSender;
@@ -144,6 +150,7 @@ export class Store implements LocalStore {
   readonly #timers: Timer[] = [];
   #storeId: StoreId = NO_ID;
   #ticks = 0;
+  #hasLongTurns = false;
   #isStopped = false;
 
   constructor(options: StoreOptions) {
@@ -195,12 +202,20 @@ export class Store implements LocalStore {
       downMs,
     });
     this.memory = memory;
-    const transmit = (envelope: Envelope): void => options.send(this.#withLimits(envelope));
+    const transmit = (envelope: Envelope): void =>
+      options.send(
+        this.#withLimits(this.#hasLongTurns ? { ...envelope, isUrgent: true } : envelope),
+      );
     const messages = new RaftMessages({ ...context, factory, quarantine, transmit });
     this.#messages = messages;
     this.#rounds = new StoreRounds({ ...context, limits, peers: options.termPeers });
     this.#followerReads = new FollowerReads({ ...context, peers: options.readIndexPeers });
-    this.#hibernation = new Hibernation({ ...context, messages, loop, timing });
+    const silence = new PeerSilence({
+      silenceTicks: timing.silenceTicks ?? timing.electionTicks,
+      onSilent: (storeId) => this.#peerSilent(storeId),
+    });
+    this.#silence = silence;
+    this.#hibernation = new Hibernation({ ...context, messages, loop, silence, timing });
     const admission = new DiskAdmission({ ...context, space, health, downMs });
     this.#appends = new AppendAdmission({ ...context, space });
     this.admission = admission;
@@ -246,7 +261,8 @@ export class Store implements LocalStore {
     this.#hibernation.startLater(this.#host.all());
     const fencing = establishFence(context);
     if (fencing !== undefined) this.#timers.push(fencing);
-    this.#timers.push(every(clock, timing.tickMs, () => this.#tick()));
+    const meter = new TickMeter(timing.tickMs, clock.now());
+    this.#timers.push(every(clock, timing.tickMs, () => this.#tick(meter.measure(clock.now()))));
     this.#timers.push(this.#logs.start());
     const { engine, space = UNLIMITED, scrubIntervalMs: intervalMs } = this.#options;
     if (intervalMs !== undefined) {
@@ -413,7 +429,9 @@ export class Store implements LocalStore {
 
   receive(envelope: Envelope): void {
     if (this.#isStopped) return;
-    this.#hibernation.recordContact(envelope.from.storeId);
+    this.#silence.recordContact(envelope.from.storeId);
+    // The lease of a hibernating follower does not run out, and would make it ignore the request.
+    if (envelope.message.type === 'pre-vote') this.#hibernation.checkLeader(envelope.shardId);
     if (isFollowerResponse(envelope)) {
       this.memory.limits.note(envelope);
       this.admission.limits.note(envelope);
@@ -456,21 +474,31 @@ export class Store implements LocalStore {
     this.#hibernation.peerLost(isLost);
   }
 
+  /** The followers of a silent store campaign now, however long their own timeouts are. */
+  #peerSilent(storeId: StoreId): void {
+    for (const replica of this.#host.awake()) {
+      if (replica.leader !== replicaOn(replica.meta, storeId)?.replicaId) continue;
+      replica.leaderLost(this.#options.timing.heartbeatTicks);
+    }
+  }
+
   // ---- ticks, effects and wiring ---------------------------------------------------------------
 
-  #tick(): void {
-    this.#ticks += 1;
+  #tick(tick: Tick): void {
+    this.#ticks += tick.ticks;
+    this.#hasLongTurns = tick.graceTicks >= LONG_TURN_GRACE_TICKS;
+    this.#silence.tick(tick);
     this.#rounds.tick();
     this.#followerReads.tick();
-    const isElectionTick = this.#ticks % EARLY_ELECTION_TICKS === 0;
+    const isElectionTick = isDue(EARLY_ELECTION_TICKS, this.#ticks, tick);
     // Heartbeats that leave together share a turn, and a frame for each peer.
     const alignsHeartbeats =
-      this.#ticks % this.#options.timing.heartbeatTicks === 0 &&
+      isDue(this.#options.timing.heartbeatTicks, this.#ticks, tick) &&
       this.#host.awakeCount <= ALIGNED_REPLICAS_MAX;
     for (const replica of this.#host.awake()) {
       if (isElectionTick) replica.electEarly();
       if (alignsHeartbeats) replica.alignHeartbeat();
-      replica.tick();
+      replica.tick(tick);
       for (const service of this.#services)
         if (replica.is(service.kind) && !replica.isInstalling) service.onTick?.(replica);
       if (replica.hasWork()) this.#loop.enqueue(replica);
@@ -478,7 +506,7 @@ export class Store implements LocalStore {
         this.#hibernation.add(replica);
       }
     }
-    this.#hibernation.tick();
+    this.#hibernation.tick(tick);
     this.#mergeGate.tick();
   }
 
@@ -490,6 +518,14 @@ export class Store implements LocalStore {
         this.context.shardChanged(effect.shardId);
         for (const service of this.#services) service.onChanged?.(effect.shardId);
         return;
+      case 'leader': {
+        const replica = host.userShard(effect.shardId);
+        if (replica === undefined) return;
+        const { meta, term, isLeader, leader: leaderReplicaId } = replica;
+        this.#options.listener.onLeader?.({ meta, term, isLeader, leaderReplicaId });
+        for (const service of this.#services) service.onLeader?.(effect.shardId);
+        return;
+      }
       case 'event':
         for (const service of this.#services) {
           if (service.kind === effect.kind) service.onEvent?.(effect.shardId, effect.event);

@@ -9,7 +9,7 @@
 // - It dials the peer's IP only after a dial of the advertised address has failed (ADR 0010).
 
 import { must } from '../../../lib/kernel/assert.ts';
-import type { Timer } from '../../../lib/kernel/clock.ts';
+import { afterSilence, type Timer } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { nextBackoffMs } from '../../../lib/retry/backoff.ts';
 import type { PeerRequestInit, PeerResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
@@ -113,7 +113,7 @@ export class PeerLane {
     if (!this.#isReachable()) countDropped(observer, 'unreachable', 1);
     else if (!this.#enqueue({ type: 'envelope', envelope }, bytes)) {
       countDropped(observer, 'queue-full', 1);
-    }
+    } else if (envelope.isUrgent === true) this.#queue.flushEarly();
   }
 
   async call(
@@ -234,7 +234,7 @@ export class PeerLane {
   }
 
   #limitHandshake(link: RequestLink, timeoutMs: number): Timer {
-    return this.#context.clock.after(timeoutMs, () => {
+    return afterSilence(this.#context.clock, timeoutMs, () => {
       link.destroy(new MatrixError('UNAVAILABLE', `Handshake with ${this.#address} timed out`));
     });
   }

@@ -39,6 +39,8 @@ export interface Envelope {
    * all.
    */
   readonly isKnown?: boolean;
+  /** The event loop is slow, so the frame leaves without waiting for its next turn. Not sent. */
+  readonly isUrgent?: boolean;
   /** In a follower's response: the `memoryBytes` at which its state machine is full. */
   readonly memoryLimit?: number;
   /** Likewise its `sizeBytes`, if its disk is getting short (`store/space/disk-shares.ts`). */

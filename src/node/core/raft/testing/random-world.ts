@@ -35,7 +35,7 @@ export class RandomWorld {
   step(): void {
     const replica = this.#pick();
     const dice = this.#random.below(100);
-    if (dice < 10) replica.raft.tick();
+    if (dice < 10) replica.raft.tick(dice === 0 ? { ticks: 3, graceTicks: 8 } : undefined);
     else if (dice < 46) this.#deliver();
     else if (dice < 65) this.#begin(replica);
     else if (dice < 85) this.#finish(replica);

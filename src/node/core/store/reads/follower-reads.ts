@@ -78,7 +78,10 @@ export class FollowerReads {
   tick(): void {
     const now = this.#options.clock.now();
     for (const group of this.#groups.values()) {
-      if (group.readers.some(({ deadline }) => deadline <= now)) this.#end(group, 'forwarded');
+      // The leader of an earlier term may hang.
+      const isOutdated = group.replica.term !== group.term;
+      if (isOutdated || group.readers.some(({ deadline }) => deadline <= now))
+        this.#end(group, 'forwarded');
     }
   }
 

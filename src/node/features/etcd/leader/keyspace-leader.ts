@@ -141,6 +141,11 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     this.onEvent(shardId);
   }
 
+  /** A follower's polls start again, because the new leader does not send it each commit yet. */
+  onLeader(shardId: ShardId): void {
+    this.onEvent(shardId);
+  }
+
   onDropped(shardId: ShardId): void {
     this.onEvent(shardId);
   }

@@ -1,0 +1,50 @@
+// Converts the time between two runs of the store's timer into ticks, so that timeouts measure time
+// and not turns of the event loop (ADR 0009). A late timer still runs only once.
+//
+// The node's own slowness must not count against its peers, whose messages may be waiting in its
+// sockets. So only the start of a stall counts, and a late timer extends every wait for a peer.
+
+import type { Tick } from '../raft/raft.ts';
+
+/** The most ticks that one run of the timer counts. */
+const TICKS_MAX = 6;
+/** The grace, as a multiple of the timer's delay. A round trip takes about this many turns. */
+const GRACE_FACTOR = 4;
+/** A delay determines the grace for one to two periods of this many ticks. */
+const PERIOD_TICKS = 40;
+
+export class TickMeter {
+  readonly #tickMs: number;
+  #measuredAt: number;
+  /** The fraction of a tick that rounding has left. It may be negative. */
+  #rest = 0;
+  #periodTicks = 0;
+  /** The longest delay in this period and in the last one, in ticks. */
+  #delay = 0;
+  #lastDelay = 0;
+
+  constructor(tickMs: number, now: number) {
+    this.#tickMs = tickMs;
+    this.#measuredAt = now;
+  }
+
+  measure(now: number): Tick {
+    const elapsed = Math.min(Math.max((now - this.#measuredAt) / this.#tickMs, 1), TICKS_MAX);
+    const ticks = Math.round(elapsed + this.#rest);
+    this.#measuredAt = now;
+    this.#rest += elapsed - ticks;
+    this.#periodTicks += ticks;
+    if (this.#periodTicks >= PERIOD_TICKS) {
+      this.#periodTicks = 0;
+      this.#lastDelay = this.#delay;
+      this.#delay = 0;
+    }
+    this.#delay = Math.max(this.#delay, elapsed - 1);
+    return { ticks, graceTicks: Math.round(GRACE_FACTOR * Math.max(this.#delay, this.#lastDelay)) };
+  }
+}
+
+/** True if a multiple of `intervalTicks` is among the last `ticks` of `totalTicks`. */
+export function isDue(intervalTicks: number, totalTicks: number, { ticks }: Tick): boolean {
+  return totalTicks % intervalTicks < ticks;
+}
