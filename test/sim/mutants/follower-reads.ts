@@ -121,7 +121,13 @@ export const FOLLOWER_READS: readonly Mutant[] = [
         replace: APPLY,
         by: `const [from, to] = [replica.leader, replica.replicaId];
         if (from !== 0) replica.receive({ type: 'heartbeat', from, to, term, commit: 0, readSequence: 0 });
+        this.#options.contact(replicaById(replica.meta, from)?.storeId ?? 0);
         enqueue(replica); ${APPLY}`,
+      },
+      {
+        file: 'node/core/store/store.ts',
+        replace: 'new FollowerReads({',
+        by: 'new FollowerReads({ contact: (storeId) => this.#silence.recordContact(storeId),',
       },
     ],
     scenario: 'stalled-read-index',

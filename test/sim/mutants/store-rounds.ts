@@ -119,6 +119,14 @@ export const STORE_ROUNDS: readonly Mutant[] = [
         if (from !== 0) replica.receive({ type: 'heartbeat', from, to, term, commit: 0, readSequence: 0 });
         return replica.isActive && replica.term === term;`,
       ),
+      {
+        file: 'node/core/store/store.ts',
+        replace: 'return confirmTerms(this.#host, query);',
+        by: `for (const replica of query.shardIds.map((id) => this.#host.get(id)))
+          for (const { replicaId, storeId } of replica?.meta.replicas ?? [])
+            if (replicaId === replica.leader) this.#silence.recordContact(storeId);
+        return confirmTerms(this.#host, query);`,
+      },
     ],
     scenario: 'stalled-readers',
     check: /whose disk hangs was not replaced/,
