@@ -25,9 +25,9 @@ test('a timer that is nearly punctual gives no grace', () => {
 
 test('a stall counts less than the grace that it gives, and is not made up for', () => {
   const [stall, ...later] = measure([60_000, ...Array(80).fill(50)]);
-  assert.deepEqual(stall, { ticks: 6, graceTicks: 20 });
+  assert.deepEqual(stall, { ticks: 6, graceTicks: 16 });
   assert.ok(later.every(({ ticks }) => ticks === 1));
-  assert.deepEqual([later.at(39)?.graceTicks, later.at(-1)?.graceTicks], [20, 0]);
+  assert.deepEqual([later.at(39)?.graceTicks, later.at(-1)?.graceTicks], [16, 0]);
 });
 
 test('isDue() holds if the ticks reach or pass a multiple of the interval', () => {

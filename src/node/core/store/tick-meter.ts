@@ -10,6 +10,8 @@ import type { Tick } from '../raft/raft.ts';
 const TICKS_MAX = 6;
 /** The grace, as a multiple of the timer's delay. A round trip takes about this many turns. */
 const GRACE_FACTOR = 4;
+/** More would delay a failover that long turns have made slow already. */
+const GRACE_TICKS_MAX = 16;
 /** A delay determines the grace for one to two periods of this many ticks. */
 const PERIOD_TICKS = 40;
 
@@ -40,7 +42,8 @@ export class TickMeter {
       this.#delay = 0;
     }
     this.#delay = Math.max(this.#delay, elapsed - 1);
-    return { ticks, graceTicks: Math.round(GRACE_FACTOR * Math.max(this.#delay, this.#lastDelay)) };
+    const grace = Math.round(GRACE_FACTOR * Math.max(this.#delay, this.#lastDelay));
+    return { ticks, graceTicks: Math.min(grace, GRACE_TICKS_MAX) };
   }
 }
 
