@@ -74,11 +74,12 @@ function endAtFirstFrame(link: Link<object>): LinkEvents<unknown> {
 }
 
 /** The timers of its TLS layer run only when the test advances `clock`. */
-async function startNode(mode: 'prefer' | 'require', files = good) {
+async function startNode(mode: 'prefer' | 'require', files = good, holdsIterations = false) {
   const directory = await mkdtemp(join(root, 'node-'));
   await writeTlsDirectory(directory, files);
   const clock = new ManualClock();
   clock.advance(Date.now());
+  if (!holdsIterations) clock.soon = (callback) => system.soon(callback);
   const warnings: string[] = [];
   const warn = (fields: Fields): unknown => warnings.push(String(fields['reason']));
   const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
@@ -423,6 +424,34 @@ test('a stalled handshake is closed at its timeout, and at shutdown', async () =
   const late = [await stall(node.peerAddress), await stall(node.clientAddress)];
   await node.close();
   await eventually('the handshakes are closed', () => late.every(({ destroyed }) => destroyed));
+});
+
+test('a burst of clients is spread over iterations of the event loop, and delays no peer', async () => {
+  const node = await startNode('require', good, true);
+  let connected = 0;
+  const open = (): TLSSocket => {
+    const socket = connect({ host: '127.0.0.1', port: node.port, ca }, () => {
+      connected += 1;
+    });
+    after(() => socket.destroy());
+    return socket.on('error', () => {});
+  };
+  const iterate = (): void => {
+    for (const callback of node.clock.soonCalls.splice(0)) callback();
+  };
+  Array.from({ length: 40 }, open);
+  await eventually('the first clients have connected', () => connected >= 16);
+  // A client that resets its connection while it waits must not stop the node.
+  const leaving = connectPlain(node.port, '127.0.0.1').on('error', () => {});
+  leaving.write(Uint8Array.of(0x16));
+  assert.equal(await exchangeAs(good, node.peerAddress), 'served');
+  leaving.resetAndDestroy();
+  assert.equal(await exchangeAs(good, node.peerAddress), 'served');
+  assert.equal(connected, 16);
+  await eventually('all clients have connected', () => {
+    iterate();
+    return connected === 40;
+  });
 });
 
 test('a new handshake replaces the oldest one at the limit', async () => {

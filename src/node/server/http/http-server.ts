@@ -91,6 +91,11 @@ const REQUEST_TIMEOUT_MS = 60_000;
 const KEEP_ALIVE_TIMEOUT_MS = 72_000;
 /** How long `drain` waits. A connection idle for longer is unlikely to be reused as it closes. */
 const DRAIN_MS = 1_000;
+/**
+ * The kernel lowers it to `somaxconn`. Beyond Node's default of 511, the clients of a lost node
+ * would have their SYN dropped, and retry only after a second or more.
+ */
+const BACKLOG = 65_535;
 
 const LISTEN_REASONS: Readonly<Record<string, string>> = {
   EADDRINUSE: 'the port is already in use',
@@ -189,7 +194,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
 async function listen(listener: Listener, { host, port }: HostPort): Promise<void> {
   try {
     // `localhost` can resolve to ::1 first, which clients that use 127.0.0.1 could not reach.
-    listener.listen({ host: host === 'localhost' ? '127.0.0.1' : host, port });
+    listener.listen({ host: host === 'localhost' ? '127.0.0.1' : host, port, backlog: BACKLOG });
     await once(listener, 'listening');
   } catch (error) {
     throw listenError({ host, port }, error);

@@ -8,6 +8,7 @@ import type { ClientSocket, Denial, Proof } from '../../../lib/auth/caller.ts';
 import { type Clock, formatTime, parseTime } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
+import { Pacer } from '../../../lib/kernel/pacer.ts';
 import { formatHostPort } from '../../../lib/kernel/quantity.ts';
 import { TLS_REQUIRED } from '../../../lib/kernel/tls-required.ts';
 import { peerProblem } from '../../../lib/tls/certificate-problems.ts';
@@ -59,12 +60,15 @@ type Port = 'client' | 'peer';
 const EXPIRY_WARNING_MS_MAX = 14 * 86_400_000;
 /** TLS and HTTP together add more than 10 close listeners, at which Node warns of a leak. */
 const SOCKET_LISTENERS_MAX = 20;
+/** A client's hello takes about a millisecond, and so does the check of its certificate. */
+const CLIENT_STEPS_MAX = 16;
 
 export class NodeTls implements PeerSecurity {
   readonly #options: NodeTlsOptions;
   readonly #failures: TlsFailures;
   readonly #handshakes: Readonly<Record<Port, TlsHandshakes>>;
   readonly #peers: PeerConnections;
+  readonly #pacer: Pacer;
   /** Open connections: accepted on either port, or dialed. */
   readonly #connections = { tls: 0, plaintext: 0 };
 
@@ -73,6 +77,7 @@ export class NodeTls implements PeerSecurity {
     const failures = new TlsFailures(options);
     this.#options = options;
     this.#failures = failures;
+    this.#pacer = new Pacer(clock, CLIENT_STEPS_MAX);
     this.#handshakes = {
       client: new TlsHandshakes({ clock, failures, requestsCertificate: authenticatesClients }),
       peer: new TlsHandshakes({ clock, failures, requestsCertificate: true }),
@@ -183,7 +188,8 @@ export class NodeTls implements PeerSecurity {
       ...options,
       decide: (protocol) => {
         if (protocol === 'none') decide(protocol, socket);
-        else if (startsWithTls(socket)) this.#acceptTls(socket, options);
+        else if (startsWithTls(socket))
+          this.#pace(socket, options, () => this.#acceptTls(socket, options));
         else if (this.#options.mode === 'prefer') decide(protocol, this.#counted(socket));
         else {
           this.#failures.report(socket.remoteAddress, { reason: 'plaintext', text: TLS_REQUIRED });
@@ -197,6 +203,16 @@ export class NodeTls implements PeerSecurity {
     });
   }
 
+  /** The clients of a lost node all reconnect while elections run. Peers never wait for them. */
+  #pace(plain: Socket, options: DetectOptions & { readonly port: Port }, step: () => void): void {
+    if (options.port === 'peer') {
+      step();
+      return;
+    }
+    plain.on('error', ignore);
+    this.#pacer.run(() => (plain.destroyed ? options.decide('none', plain) : step()));
+  }
+
   #acceptTls(plain: Socket, options: DetectOptions & { readonly port: Port }): void {
     const credentials = this.#options.store.current;
     const done = (socket?: TLSSocket): void => {
@@ -204,7 +220,7 @@ export class NodeTls implements PeerSecurity {
         options.decide('none', plain);
         return;
       }
-      socket.setMaxListeners(SOCKET_LISTENERS_MAX);
+      socket.setMaxListeners(SOCKET_LISTENERS_MAX).on('error', ignore);
       // A failure matters only if the connection calls the peer service (`peerRejection`).
       if (options.port === 'peer') this.#verifyAndTrack(socket, credentials);
       detectProtocol(this.#counted(socket), {
@@ -212,7 +228,10 @@ export class NodeTls implements PeerSecurity {
         decide: (protocol) => {
           // A client that has negotiated h2 must not get an HTTP/1 response to an invalid preface.
           const isHttp2 = protocol === 'http1' && socket.alpnProtocol === 'h2';
-          options.decide(isHttp2 ? 'http2' : protocol, socket);
+          this.#pace(plain, options, () => {
+            if (socket.destroyed) options.decide('none', socket);
+            else options.decide(isHttp2 ? 'http2' : protocol, socket);
+          });
         },
       });
     };
@@ -248,3 +267,6 @@ export class NodeTls implements PeerSecurity {
     });
   }
 }
+
+/** The close event that follows an error is sufficient. */
+function ignore(): void {}

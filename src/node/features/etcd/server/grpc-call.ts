@@ -2,6 +2,7 @@
 
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { Pacer } from '../../../../lib/kernel/pacer.ts';
 import type { Account } from '../../../server/admission.ts';
 import type { AdmittedCall } from '../../../server/grpc/admitted-call.ts';
 import type { SinkQueue } from './grpc-sink.ts';
@@ -13,5 +14,7 @@ export interface AdmittedEtcdCall extends AdmittedCall {
     readonly clock: Clock;
     readonly observer: Observer;
     readonly sinkQueues: WeakMap<Account, SinkQueue>;
+    /** The clients of a lost node all resume their watches while elections run. */
+    readonly newWatches: Pacer;
   };
 }

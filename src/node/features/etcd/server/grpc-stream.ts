@@ -5,6 +5,7 @@ import { setMaxListeners } from 'node:events';
 import { ERROR } from '../../../../lib/grpc-server/http2/protocol.ts';
 import { noRequest, OK, type Status } from '../../../../lib/grpc-server/status.ts';
 import { type ErrorCode, hasCode } from '../../../../lib/kernel/errors.ts';
+import { Watch } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { Method } from '../../../../lib/wire/protobuf/service.ts';
 import type { Allocation } from '../../../server/admission.ts';
 import { failureOf } from '../../../server/grpc/admitted-call.ts';
@@ -56,6 +57,10 @@ export async function serveStream(
   try {
     allocation = account.enter(0);
     becomeWatcher(allocation, abort);
+    if (method.method === Watch.methods.watch) {
+      await new Promise<void>((start) => ports.newWatches.run(start));
+      if (hasEnded) return;
+    }
     await meter.run(requestsOf(reader, method.method), sink, { ...opened, signal });
     end(OK);
   } catch (error) {

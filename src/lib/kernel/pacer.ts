@@ -1,0 +1,35 @@
+// Spreads a burst of jobs over iterations of the event loop, so that timers and the messages of
+// other nodes get the thread in between. It counts jobs, because much of their work is asynchronous.
+
+import type { Clock } from './clock.ts';
+
+export class Pacer {
+  readonly #clock: Pick<Clock, 'soon'>;
+  readonly #jobsMax: number;
+  /** Oldest first. The caller bounds it: each job holds a connection or a part of the budget. */
+  readonly #waiting: (() => void)[] = [];
+  /** The jobs that have started in this iteration. */
+  #started = 0;
+
+  constructor(clock: Pick<Clock, 'soon'>, jobsMax: number) {
+    this.#clock = clock;
+    this.#jobsMax = jobsMax;
+  }
+
+  /** Runs the job at once, unless this iteration has had its share. */
+  run(job: () => void): void {
+    if (this.#started < this.#jobsMax && this.#waiting.length === 0) this.#start(job);
+    else this.#waiting.push(job);
+  }
+
+  #start(job: () => void): void {
+    if (this.#started === 0) this.#clock.soon(() => this.#nextIteration());
+    this.#started += 1;
+    job();
+  }
+
+  #nextIteration(): void {
+    this.#started = 0;
+    for (const job of this.#waiting.splice(0, this.#jobsMax)) this.#start(job);
+  }
+}

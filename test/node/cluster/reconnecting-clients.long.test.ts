@@ -1,0 +1,69 @@
+// The clients of a lost node all connect to another one at once, and resume their watches.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { connect } from 'node:http2';
+import { test } from 'node:test';
+import { startGrpcListener } from '../../../src/lib/grpc-server/testing/grpc-listener.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
+import { Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
+import { WatchStream } from '../../../src/node/features/etcd/watch/watch-stream.ts';
+import { Admission } from '../../../src/node/server/admission.ts';
+import { DEFAULT_SERVER_LIMITS as limits } from '../../../src/node/server/limits.ts';
+import { startTestServer } from '../../../src/node/server/testing/memory-services.ts';
+import { openAccess } from '../../../src/node/server/testing/open-access.ts';
+import { eventually } from '../../harness/until.ts';
+import { ALL, startKeyspaces } from './keyspace-cluster.ts';
+
+const CLIENTS = 700;
+const backlogMax = Number(await readFile('/proc/sys/net/core/somaxconn', 'utf8').catch(() => 0));
+
+test('a busy node drops none of 700 new connections', { skip: backlogMax < CLIENTS }, async (t) => {
+  const server = await startTestServer();
+  t.after(() => server.close());
+  const connectAll = `let left = ${CLIENTS};
+    for (let count = left; count > 0; count -= 1)
+      net.connect(${new URL(server.url).port}, '127.0.0.1', () => --left || process.exit());`;
+  // This blocks the server's event loop, so only the kernel can complete the connections.
+  execFileSync(process.execPath, ['--eval', connectAll], { timeout: 60_000 });
+});
+
+test('a burst of watches starts over several iterations of the event loop', async (t) => {
+  const { cluster, create } = await startKeyspaces();
+  await create('default');
+  const { node, clock } = cluster.member('n4');
+  const ports = { clock, observer: NOOP_OBSERVER, ...node.etcd, access: openAccess() };
+  const admission = new Admission(limits, ports);
+  const listener = await startGrpcListener();
+  addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+  const session = connect(`http://127.0.0.1:${listener.port}`);
+  t.after(() => Promise.all([session.destroy(), listener.close()]));
+  const run = t.mock.method(WatchStream.prototype, 'run');
+  const { request } = Watch.methods.watch;
+  const message = request.encode({ requestUnion: { case: 'createRequest', value: ALL } });
+  let created = 0;
+  const streams = Array.from({ length: 300 }, () =>
+    session
+      .request({
+        ':method': 'POST',
+        ':path': `/${Watch.typeName}/Watch`,
+        'content-type': 'application/grpc',
+      })
+      .on('error', () => {})
+      .once('data', () => {
+        created += 1;
+      })
+      .end(Uint8Array.of(0, 0, 0, 0, message.length, ...message)),
+  );
+  // The node's event loop stands still until the cluster runs.
+  await eventually('all streams have arrived', () => admission.watchers === 300);
+  assert.equal(run.mock.callCount(), 128);
+
+  streams.at(-1)?.destroy(new Error('The client gives up'));
+  await eventually('the others are created', async () => {
+    await cluster.run(5);
+    return created >= 299 && admission.watchers === 299;
+  });
+});
