@@ -76,11 +76,32 @@ export class HostedControlPlane {
   }
 
   async startControllers(): Promise<void> {
-    const name = 'kube-controller-manager';
-    const command = [name, `--kubeconfig=${FILES}/kubeconfig`, '--secure-port=0'];
-    const image = `registry.k8s.io/${name}:${VERSION}`;
-    await startPod(this.#tenant, { containers: [{ name, command, image }] });
+    await startPod(this.#tenant, controllerManagerWith([]));
     this.#hasControllers = true;
+  }
+
+  /** Starts a controller manager that is cheap, because it only holds its lease and watches Nodes. */
+  async startLeaderElection({ cpu }: { readonly cpu: string }): Promise<void> {
+    await startPod(
+      { ...this.#tenant, cpu },
+      controllerManagerWith(['--controllers=ttl-controller']),
+    );
+    await this.untilLeading();
+  }
+
+  /** Resolves with the restarts of the controller manager, which exits when it loses its lease. */
+  async untilLeading(): Promise<number | undefined> {
+    const log = `${this.#pods}/${this.keyspace}-kube-controller-manager/log`;
+    await untilTrue(`the controller manager of ${this.keyspace} leads`, {
+      withinMs: WAIT_MS,
+      problem: async () => {
+        const text = await readText(log);
+        const isLeading =
+          /successfully acquired lease/i.test(text) && !text.includes('leaderelection lost');
+        return isLeading ? '' : text.slice(-500) || 'a log';
+      },
+    });
+    return await this.restartsOf('kube-controller-manager');
   }
 
   async stopControllers(): Promise<void> {
@@ -168,6 +189,13 @@ export class HostedControlPlane {
 
 function serverOf(keyspace: string): string {
   return `https://${keyspace}:6443`;
+}
+
+/** Its leader election has the default timings: it gives up after 10 s without a renewal. */
+function controllerManagerWith(flags: readonly string[]): PodSpec {
+  const name = 'kube-controller-manager';
+  const command = [name, `--kubeconfig=${FILES}/kubeconfig`, '--secure-port=0', ...flags];
+  return { containers: [{ name, command, image: `registry.k8s.io/${name}:${VERSION}` }] };
 }
 
 /** It mounts the keyspace's Secret exactly as the guide shows. */

@@ -104,6 +104,9 @@ async function write(plural: string): Promise<readonly string[]> {
       }
     } catch (error) {
       fail(error);
+      // An outage lasts until the next success, so the usual pause would count as a part of it.
+      await pause(Math.min(paceMs, RETRY_MS));
+      continue;
     }
     await pause(paceMs);
   }

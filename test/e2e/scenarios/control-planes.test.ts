@@ -25,8 +25,10 @@ import { applyKeyspace, untilKeyspaceReady } from '../keyspaces.ts';
 import { apply, isReady, kubectl } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
 import { killProgram } from '../machines.ts';
+import type { Outage } from '../outage-log.ts';
 import { exposeDatabase, outsideTls, readNodeAddress } from '../outside.ts';
 import { needsMachines } from '../session.ts';
+import { attribute, noteFault } from '../timeline.ts';
 import { readEtcdCredentials } from '../tls-checks.ts';
 
 const COUNT = 20;
@@ -39,7 +41,8 @@ const PACE_MS = 4_000;
  * The workers offer eight cores, and the requests divide the two real ones. With less, a data pod
  * stalls for seconds when all API servers reconnect to it at once.
  */
-const CPU = { database: '1400m', tenant: '30m' };
+const CPU = { database: '1400m', tenant: '30m', controllers: '15m' };
+const OUTAGE_MS_MAX = 5_000;
 const MEASURE_MS = 30_000;
 const WAIT = { withinMs: 300_000, pollMs: 3_000 };
 
@@ -56,15 +59,33 @@ test('twenty control planes outlast the loss of a pod and a volume', needsMachin
     const tenants = await createTenants(`https://${host}:${port}`);
     const planes = await inBatches(tenants, HostedControlPlane.startApiServer);
     await checkIsolation(tenants, { host, port });
+    await inBatches(planes, (plane) => plane.startLeaderElection({ cpu: CPU.controllers }));
     await inBatches(planes, (plane) => plane.startLoad({ paceMs: PACE_MS }));
     await shareCpuByRequests();
     await reportUsage(context);
 
+    const restarts = await inBatches(planes, (plane) => plane.untilLeading());
+    const start = Date.now();
     await killPod(await readBusiestStore());
     context.diagnostic(`the volume's replicas are back after ${seconds(await loseVolume())}`);
     await reportUsage(context);
+    const end = Date.now();
+    const restartsAfter = await inBatches(planes, (plane) => plane.untilLeading());
 
-    await finishLoads(context, planes);
+    // The loads start and finish on a saturated machine, which is no outage of the database.
+    const outages = (await finishLoads(context, planes))
+      .filter((outage) => outage.end >= start && outage.start <= end)
+      .toSorted((a, b) => lengthOf(b) - lengthOf(a));
+    for (const outage of outages.slice(0, 10))
+      context.diagnostic(attribute(outage.keyspace, outage));
+    const deposed = planes
+      .filter((_, at) => restartsAfter[at] !== restarts[at])
+      .map(({ keyspace }) => keyspace);
+    context.diagnostic(`controller managers that lost their leadership: ${deposed.length}`);
+    const longestMs = Math.max(0, ...outages.map(lengthOf));
+    assert.ok(longestMs < OUTAGE_MS_MAX, `The longest outage took ${seconds(longestMs)}`);
+    assert.deepEqual(deposed, [], 'Controller managers have lost their leadership');
+
     for (const namespace of [OTHER_NAMESPACE, NAMESPACE]) {
       await kubectl('delete', 'mkvkeyspace', '--all', '-n', namespace, '--timeout=120s');
     }
@@ -116,6 +137,7 @@ async function readBusiestStore(): Promise<Store> {
 async function killPod({ name }: Store): Promise<void> {
   const find = async () => (await dataPods()).find(({ metadata }) => metadata.name === name);
   const killed = must(await find(), `${name} exists`);
+  using _ = noteFault(`kill ${name}`);
   await killProgram(killed);
   await kubectl('delete', 'pod', name, '-n', NAMESPACE);
   await until({ what: `${name} is replaced`, ...WAIT }, async () => {
@@ -130,6 +152,7 @@ async function killPod({ name }: Store): Promise<void> {
 /** Resolves with the milliseconds until all shards have three other voters. */
 async function loseVolume(): Promise<number> {
   const lost = await readBusiestStore();
+  using _ = noteFault(`destroy ${lost.name} with its volume`);
   await destroyWithVolume(lost.name);
   const tookMs = await until({ what: 'all replicas are replaced', ...WAIT }, async () => {
     const shards: readonly Shard[] = JSON.parse(await mkv('shards', '--output=json'));
@@ -177,15 +200,19 @@ async function readUsage(
 async function finishLoads(
   context: TestContext,
   planes: readonly HostedControlPlane[],
-): Promise<void> {
+): Promise<readonly (Outage & { readonly keyspace: string })[]> {
   const reports = await inBatches(planes, (plane) => plane.finishLoad({ diagnostic: () => {} }));
   const sumOf = (field: 'acknowledged' | 'events' | 'failures'): number =>
     reports.reduce((sum, report) => sum + report[field], 0);
-  const longestMs = Math.max(...reports.map(({ longestOutageMs }) => longestOutageMs));
   context.diagnostic(`checked: ${sumOf('acknowledged')} writes, ${sumOf('events')} events`);
-  context.diagnostic(
-    `failed requests: ${sumOf('failures')}, longest outage: ${seconds(longestMs)}`,
+  context.diagnostic(`failed requests: ${sumOf('failures')}`);
+  return planes.flatMap(({ keyspace }, at) =>
+    must(reports[at], 'Each load has a report').outages.map((outage) => ({ ...outage, keyspace })),
   );
+}
+
+function lengthOf({ start, end }: Outage): number {
+  return end - start;
 }
 
 async function inBatches<Item, Result>(
