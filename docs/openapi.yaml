@@ -3301,7 +3301,7 @@ components:
           description: Why the cluster version has not been raised yet. Empty if it is up to date.
         warnings:
           type: array
-          description: Human-readable warnings about limits that the cluster is approaching, and about options in which Prophet's members differ. Older releases omit it.
+          description: Human-readable warnings about limits that the cluster is approaching, about slow stores, and about options in which Prophet's members differ. Older releases omit it.
           items: { type: string }
         bootstrapped: { type: boolean }
         maxReplicas: { $ref: '#/components/schemas/Count' }
@@ -3373,7 +3373,8 @@ components:
         type:
           type: string
           description: |
-            One of `prophet-elected`, `store-joined`, `store-up`, `store-disconnected`, `store-down`, `store-draining`,
+            One of `prophet-elected`, `store-joined`, `store-up`, `store-disconnected`, `store-down`, `store-slow`,
+            `store-recovered`, `store-draining`,
             `store-drain-cancelled`, `store-removed`, `shard-split`, `shard-merged`, `operation-started`, `operation-finished`,
             `operation-failed`, `repair-paused`, `repair-resumed` and `keyspace-given-up`. Later releases may add types.
         severity: { type: string, enum: [info, warning] }

@@ -96,6 +96,10 @@ function publishStores(metrics: Metrics, stores: readonly StoreInfo[]): void {
     }
   }
   metrics.gauge('matrixkv_prophet_stores', draining.length, { state: 'draining' });
+  metrics.gauge(
+    'matrixkv_prophet_slow_stores',
+    stores.filter(({ pace }) => pace === 'slow').length,
+  );
 }
 
 function publishMembers(metrics: Metrics, members: readonly MemberHealth[]): void {

@@ -23,11 +23,14 @@ import { Operators } from './operators/operators.ts';
 import { addedTo } from './operators/plan.ts';
 import type { CircuitBreakerState } from './policies/circuit-breaker.ts';
 import { CLOSED, isCircuitOpen, watchForMassFailure } from './policies/circuit-breaker.ts';
+import { isServing } from './policies/placement.ts';
 import { schedule } from './policies/scheduler.ts';
+import { SlowStores } from './policies/slow-stores.ts';
 import { adviseSplits, BALANCED } from './policies/split-advice.ts';
 import type { ProphetConfig } from './prophet-config.ts';
 import { LIMITS } from './prophet-config.ts';
 import type { ShardReport, ShardStep, SplitAdvice, StoreHeartbeatRequest } from './protocol.ts';
+import type { SlowLeader } from './slow-leader.ts';
 import { describeTooFew, storesLeft } from './state/command-checks.ts';
 import { isInitial } from './state/initial-shards.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
@@ -46,6 +49,7 @@ export interface LeadershipOptions extends Omit<MemberManagerOptions, 'heartbeat
   readonly term: Term;
   readonly config: ProphetConfig;
   readonly eventLog: EventLog;
+  readonly slowLeader: SlowLeader;
 }
 
 export class Leadership {
@@ -76,6 +80,9 @@ export class Leadership {
   readonly #loadHistory: LoadHistory;
   #splitAdvice: ReadonlyMap<StoreId, SplitAdvice> = new Map();
   #breaker: CircuitBreakerState = CLOSED;
+  readonly #slowStores = new SlowStores();
+  readonly #slowLeader: SlowLeader;
+  readonly #local: LeadershipOptions['local'];
   readonly #gauges: LeaderGauges;
 
   constructor(options: LeadershipOptions) {
@@ -90,7 +97,9 @@ export class Leadership {
     });
     this.members = new MemberManager({ ...options, heartbeats: this.heartbeats });
     this.memberOptions = new MemberOptions(options);
-    this.#view = new ClusterView(machine, this.heartbeats);
+    this.#view = new ClusterView(machine, this.heartbeats, (id) => this.#slowStores.paceOf(id));
+    this.#slowLeader = options.slowLeader;
+    this.#local = options.local;
     this.#gauges = new LeaderGauges({
       metrics: observer.metrics,
       heartbeats: this.heartbeats,
@@ -277,8 +286,10 @@ export class Leadership {
   /** Runs one scheduling round: advances the operators, starts new ones and updates the gauges. */
   runRound(now: number): void {
     this.heartbeats.loads.expire(now);
+    this.#slowStores.update(this.cluster(now));
     const cluster = this.cluster(now);
     this.events.compareStores(cluster);
+    this.#stepDownIfSlow(cluster);
     this.#operators.advance(cluster);
     this.#updateBreaker(cluster);
     if (this.#machine.state.cluster.isBootstrapped && this.heartbeats.isPrepared(now)) {
@@ -286,6 +297,20 @@ export class Leadership {
     }
     const members = this.members.health();
     this.#gauges.publish({ cluster, members, operators: this.#operators.size });
+  }
+
+  #stepDownIfSlow({ now, stores }: ClusterInfo): void {
+    const delayMs = Math.round(this.#local.delayMs());
+    const nameOf = (id: StoreId): string => this.#machine.state.stores.get(id)?.name ?? '';
+    const serving = [...stores.values()].filter(isServing);
+    // Until its store has lost its leaders, they may be the cause.
+    const isSlow =
+      delayMs >= this.#slowStores.delayMsMax &&
+      serving.every(({ id, pace }) => nameOf(id) !== this.#local.name || pace === 'slow');
+    if (!this.#slowLeader.stepsDown({ term: this.term, now, isSlow })) return;
+    const avoided = serving.filter(({ pace }) => pace !== 'normal').map(({ id }) => nameOf(id));
+    if (!this.members.transferLeader(avoided)) return;
+    this.#observer.log.warn({ delayMs }, "This node is slow; transferring Prophet's leadership");
   }
 
   /** True if a plan is waiting for an id or the pool is low. An idle cluster reserves no ids. */

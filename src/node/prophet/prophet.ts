@@ -35,6 +35,7 @@ import { LIMITS, type ProphetConfig } from './prophet-config.ts';
 import type * as protocol from './protocol.ts';
 import type { RecoveryDecision } from './protocol.ts';
 import { checkSafety } from './safety.ts';
+import { SlowLeader } from './slow-leader.ts';
 import { checkIdentity, type ProphetState } from './state/command-checks.ts';
 import { type Command, decodeResult, encodeCommand } from './state/commands.ts';
 import type { ProphetMachine } from './state/prophet-machine.ts';
@@ -62,6 +63,7 @@ export class Prophet {
   readonly eventLog: EventLog;
   readonly #options: ProphetOptions;
   readonly #housekeeping: Housekeeping;
+  readonly #slowLeader = new SlowLeader();
   /** The volatile state of the term in which this member leads, or last led. */
   #leadership: Leadership | undefined;
   #timer: Timer | undefined;
@@ -482,7 +484,13 @@ export class Prophet {
     if (this.#leadership?.term === term) return this.#leadership;
     this.#options.observer.log.info({ term }, 'Became Prophet leader');
     const { eventLog } = this;
-    this.#leadership = new Leadership({ ...this.#options, term, eventLog, propose: this.#propose });
+    this.#leadership = new Leadership({
+      ...this.#options,
+      term,
+      eventLog,
+      slowLeader: this.#slowLeader,
+      propose: this.#propose,
+    });
     return this.#leadership;
   }
 }

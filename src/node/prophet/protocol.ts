@@ -117,6 +117,10 @@ export interface StoreHeartbeatRequest {
   readonly loads?: readonly LoadReport[];
   /** The node and its host have the CPU time to take over a part of a hot shard. */
   readonly hasIdleCpu?: boolean;
+  /** The event loop has used most of a core. */
+  readonly isCpuBound?: boolean;
+  /** How long work has recently waited for the event loop and the disk; 0 if unknown. */
+  readonly delayMs?: number;
   /** The memory that the store's replicas need, and the most that they may use; 0 if unknown. */
   readonly memoryBytes?: number;
   readonly memoryAllowanceBytes?: number;

@@ -84,10 +84,23 @@ export function describeCluster(
     capacityBytes: capacityOf(cluster),
     clusterVersion: state.clusterVersion,
     clusterVersionBlockedBy: leadership.members.upgrade.blockedBy,
-    warnings: [...limitWarnings(cluster), ...leadership.memberOptions.warnings()],
+    warnings: [
+      ...limitWarnings(cluster),
+      ...slowWarnings(state, stores),
+      ...leadership.memberOptions.warnings(),
+    ],
     prophetMembers: leadership.members.health(),
     ...(state.membership && { membership: state.membership }),
   };
+}
+
+function slowWarnings(state: ProphetState, stores: readonly StoreInfo[]): readonly string[] {
+  return stores
+    .filter(({ pace }) => pace === 'slow')
+    .map(
+      ({ id }) =>
+        `Store ${id} (${state.stores.get(id)?.name}) is slow or has just been, so its leaders move to other stores: check its CPU and its disk`,
+    );
 }
 
 function blockedBy(store: StoreInfo, cluster: ClusterInfo, leadership: Leadership): string {

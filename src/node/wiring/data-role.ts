@@ -26,7 +26,7 @@ export interface DataRoleOptions extends Omit<StaleReplicasOptions, 'prophet'> {
   readonly supportedVersion: number;
   /** Further jobs, which start once Prophet has registered the store. */
   readonly jobs: () => readonly Job[];
-  readonly load: () => Pick<StoreStats, 'loads' | 'hasIdleCpu'>;
+  readonly load: () => Pick<StoreStats, 'loads' | 'hasIdleCpu' | 'isCpuBound'>;
   readonly onSplitAdvice: (advice: SplitAdvice) => void;
   readonly onDraining: (isDraining: boolean) => void;
   /** Prophet has rejected the store permanently. */

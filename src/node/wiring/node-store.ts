@@ -129,7 +129,9 @@ export class NodeStore {
       memoryBytes: this.store.memory.neededBytes,
       memoryAllowanceBytes: this.#options.config.indexMemoryBytes ?? 0,
     };
-    return { ...space, diskLevel: level, ...snapshots, ...memory };
+    // To Prophet, 0 means that the node runs an older release.
+    const delayMs = Math.max(1, Math.round(this.store.delay.delayMs));
+    return { ...space, diskLevel: level, delayMs, ...snapshots, ...memory };
   }
 
   #diskIsAt(level: DiskLevel): void {

@@ -59,6 +59,7 @@ export class ProphetRole {
         name: config.name,
         configured: config.prophetMembers,
         isJoining: config.isJoining === true,
+        delayMs: () => store.delay.delayMs,
         versions: options.versions,
         storeVersion: (clusterVersion) => options.learn({ clusterVersion, membership: undefined }),
         askVersions: ({ address }) => askVersions(options, address),

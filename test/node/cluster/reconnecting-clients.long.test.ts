@@ -20,9 +20,8 @@ import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 const CLIENTS = 700;
 const backlogMax = Number(await readFile('/proc/sys/net/core/somaxconn', 'utf8').catch(() => 0));
 
-test('a busy node drops none of 700 new connections', { skip: backlogMax < CLIENTS }, async (t) => {
+test('a busy node drops none of 700 new connections', { skip: backlogMax < CLIENTS }, async () => {
   const server = await startTestServer();
-  t.after(() => server.close());
   const connectAll = `let left = ${CLIENTS};
     for (let count = left; count > 0; count -= 1)
       net.connect(${new URL(server.url).port}, '127.0.0.1', () => --left || process.exit());`;

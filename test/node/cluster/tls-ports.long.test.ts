@@ -439,7 +439,7 @@ test('a burst of clients is spread over iterations of the event loop, and delays
   const iterate = (): void => {
     for (const callback of node.clock.soonCalls.splice(0)) callback();
   };
-  Array.from({ length: 40 }, open);
+  const clients = Array.from({ length: 40 }, open);
   await eventually('the first clients have connected', () => connected >= 16);
   // A client that resets its connection while it waits must not stop the node.
   const leaving = connectPlain(node.port, '127.0.0.1').on('error', () => {});
@@ -451,6 +451,12 @@ test('a burst of clients is spread over iterations of the event loop, and delays
   await eventually('all clients have connected', () => {
     iterate();
     return connected === 40;
+  });
+  for (const client of clients) client.write('GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  assert.equal(await exchangeAs(good, node.peerAddress), 'served');
+  await eventually('all clients have a response', () => {
+    iterate();
+    return clients.every(({ readableLength }) => readableLength > 0);
   });
 });
 

@@ -23,10 +23,9 @@ export interface FaultyDiskOptions {
   readonly onCrash: () => void;
 }
 
-const DISK_MS = 0.3;
-
 export class FaultyDisk {
   readonly engine: Engine;
+  writeMs = 0.3;
   readonly #options: FaultyDiskOptions;
   #writes = 0;
   #release: (() => void) | undefined;
@@ -91,8 +90,8 @@ export class FaultyDisk {
         else if (what === 'fail') reject(new Error('Input/output error'));
         else finish();
       };
-      if (what === 'hang') this.#release = () => clock.after(DISK_MS, finish);
-      else clock.after(DISK_MS, end);
+      if (what === 'hang') this.#release = () => clock.after(this.writeMs, finish);
+      else clock.after(this.writeMs, end);
     });
   }
 }

@@ -29,6 +29,7 @@ import { dataRange, logRange } from '../storage/keys.ts';
 import { cachedEngine } from '../storage/record-cache.ts';
 import type { Envelope } from '../transport/transport.ts';
 import { openReplicas } from './boot.ts';
+import { DelayMeter } from './delay-meter.ts';
 import { describeShard } from './describe-shard.ts';
 import { failStopEngine } from './fail-stop-engine.ts';
 import { HashChecks, type ReplicaHashes } from './hashes/hash-checks.ts';
@@ -126,6 +127,7 @@ export class Store implements LocalStore {
   readonly limits: StoreLimits;
   readonly admission: DiskAdmission;
   readonly memory: MemoryAdmission;
+  readonly delay: DelayMeter;
   readonly #options: StoreOptions;
   readonly #services: ShardService[] = [];
   readonly #host = new ReplicaHost();
@@ -163,8 +165,10 @@ export class Store implements LocalStore {
     const engine = cachedEngine(stored);
     const context = this.#connect(engine);
     this.context = context;
+    this.delay = new DelayMeter(options);
     const loop = new TurnLoop({
       ...context,
+      delay: this.delay,
       stored,
       limits,
       reserve: (meta) => this.#lifecycle.reserve(meta),
@@ -488,6 +492,7 @@ export class Store implements LocalStore {
     this.#ticks += tick.ticks;
     this.#hasLongTurns = tick.graceTicks >= LONG_TURN_GRACE_TICKS;
     this.#silence.tick(tick);
+    this.delay.tick();
     this.#rounds.tick();
     this.#followerReads.tick();
     const isElectionTick = isDue(EARLY_ELECTION_TICKS, this.#ticks, tick);

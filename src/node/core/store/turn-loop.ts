@@ -15,6 +15,7 @@ import type { Effect, Turn } from '../shard/turn.ts';
 import type { Survives, WriteOperation } from '../storage/engine.ts';
 import { OverlayBatch } from '../storage/overlay-batch.ts';
 import { type RecordReader, sizeOf } from '../storage/write-buffer.ts';
+import type { DelayMeter } from './delay-meter.ts';
 import type { StoreLimits } from './space/limits.ts';
 import type { StoreContext } from './store-context.ts';
 
@@ -22,6 +23,7 @@ export interface TurnLoopOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'send'>,
     Pick<StoreContext, 'replicaCorrupted' | 'failed'> {
   readonly limits: Pick<StoreLimits, 'turnBytesMax'>;
+  readonly delay: Pick<DelayMeter, 'wrote'>;
   /** The uncached engine, for applying entries. State machines have their own caches. */
   readonly stored: RecordReader;
   /** Claims the range of a new shard whose initial state is in the batch. */
@@ -222,7 +224,7 @@ export class TurnLoop {
   }
 
   async #write({ batch, survives }: Collected, submissions: readonly Submission[]): Promise<void> {
-    const { engine, clock, observer, written } = this.#options;
+    const { engine, clock, observer, written, delay } = this.#options;
     const operations = batch.operations();
     for (const submission of submissions) operations.push(...submission.operations);
     if (operations.length === 0) return;
@@ -230,7 +232,9 @@ export class TurnLoop {
     const needed = submissions.every(isForLog) ? survives : 'everything';
     await engine.write(operations, needed);
     written(operations);
-    observer.metrics.observe('matrixkv_store_write_seconds', (clock.now() - started) / 1000);
+    const durationMs = clock.now() - started;
+    delay.wrote(durationMs);
+    observer.metrics.observe('matrixkv_store_write_seconds', durationMs / 1000);
     observer.metrics.observe('matrixkv_store_write_operations', operations.length);
   }
 

@@ -5,7 +5,7 @@ import { cpuStateBetween } from './cpu-state.ts';
 const ZERO = { activeMs: 0, threadMs: 0, processMs: 0, hostIdleMs: 0, cores: 1 };
 
 for (const [name, [activeMs, threadMs, processMs, hostIdleMs, cores], expected] of [
-  ['fills one of eight cores', [1000, 950, 1300, 6000, 8], ['isBusy', 'isSaturated']],
+  ['fills one of eight cores', [1000, 950, 1300, 6000, 8], ['isBusy', 'isSaturated', 'isCpuBound']],
   ['mostly waits for a core', [900, 320, 400, 50, 2], ['isBusy']],
   ['is throttled by its cgroup', [1000, 200, 250, 6000, 0.25], ['isBusy', 'isSaturated']],
   ['shares one core with its own threads', [1000, 650, 980, 0, 1], ['isBusy', 'isSaturated']],

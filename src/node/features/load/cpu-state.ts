@@ -18,6 +18,8 @@ export interface CpuState {
   readonly isBusy: boolean;
   /** The node uses the CPU time that it can get: a core for its event loop, or its whole limit. */
   readonly isSaturated: boolean;
+  /** The event loop runs on most of a core, so it would be no faster on another node. */
+  readonly isCpuBound: boolean;
   readonly hasIdleCpu: boolean;
 }
 
@@ -32,13 +34,15 @@ export function cpuStateBetween(before: CpuTimes, after: CpuTimes, elapsedMs: nu
   const rateOf = (time: keyof CpuTimes): number => (after[time] - before[time]) / elapsedMs;
   const active = rateOf('activeMs');
   // On Node 20, `threadMs` includes the other threads.
-  const used = Math.max(Math.min(rateOf('threadMs'), active), rateOf('processMs') / after.cores);
+  const thread = Math.min(rateOf('threadMs'), active);
+  const used = Math.max(thread, rateOf('processMs') / after.cores);
   // Only the active time reveals throttling by a limit that a cgroup namespace hides.
   const isRelaxed = Math.max(used, active) <= TARGET_SHARE_MAX;
   const hostIdleShare = rateOf('hostIdleMs') / Math.min(1, after.cores);
   return {
     isBusy: active >= BUSY_SHARE,
     isSaturated: used >= SATURATED_SHARE,
+    isCpuBound: thread >= SATURATED_SHARE,
     hasIdleCpu: isRelaxed && hostIdleShare >= HOST_IDLE_SHARE_MIN,
   };
 }

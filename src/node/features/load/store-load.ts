@@ -45,6 +45,8 @@ interface Hot extends Pick<Measured, 'generation'> {
   readonly findings: Findings;
 }
 
+type ReportedCpu = Pick<CpuState, 'hasIdleCpu' | 'isCpuBound'>;
+
 type Findings = Pick<LoadReport, 'isUnsplittable' | 'splitObstacle' | 'hotKey'>;
 
 const NO_FINDINGS: Findings = { isUnsplittable: false, splitObstacle: '', hotKey: EMPTY };
@@ -64,7 +66,7 @@ export class StoreLoad {
   #hot = new Map<ShardId, Hot>();
   #advice = NO_ADVICE;
   #saturatedWindows = 0;
-  #hasIdleCpu = false;
+  #cpu: ReportedCpu = { hasIdleCpu: false, isCpuBound: false };
   #timer: Timer | undefined;
 
   constructor(options: StoreLoadOptions) {
@@ -91,8 +93,8 @@ export class StoreLoad {
   }
 
   /** For the heartbeat: the busiest shards of the last window, and whether more would fit. */
-  report(): { readonly loads: readonly LoadReport[]; readonly hasIdleCpu: boolean } {
-    return { loads: this.#reports, hasIdleCpu: this.#hasIdleCpu };
+  report(): { readonly loads: readonly LoadReport[] } & ReportedCpu {
+    return { loads: this.#reports, ...this.#cpu };
   }
 
   /** The requests per second of the last window, or 0 if this store did not lead the shard. */
@@ -103,7 +105,7 @@ export class StoreLoad {
   #endWindow(cpu: CpuState): void {
     const { splitLoad } = this.#options;
     this.#saturatedWindows = cpu.isSaturated ? this.#saturatedWindows + 1 : 0;
-    this.#hasIdleCpu = cpu.hasIdleCpu;
+    this.#cpu = { hasIdleCpu: cpu.hasIdleCpu, isCpuBound: cpu.isCpuBound };
     const led = this.meter.endWindow().flatMap((measured) => this.#ifLed(measured));
     led.sort((a, b) => b.cost - a.cost);
     const total = led.reduce((sum, { cost }) => sum + cost, 0);

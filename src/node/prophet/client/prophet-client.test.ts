@@ -121,6 +121,8 @@ const HEARTBEAT: protocol.StoreHeartbeatRequest = {
     },
   ],
   hasIdleCpu: true,
+  isCpuBound: true,
+  delayMs: 120,
   memoryBytes: 2 ** 33,
   memoryAllowanceBytes: 2 ** 34,
   isComplete: true,

@@ -33,7 +33,7 @@ import { type ReportBatch, ShardReports } from './shard-reports.ts';
 export interface StoreStats
   extends Pick<
     StoreHeartbeatRequest,
-    'loads' | 'hasIdleCpu' | 'memoryBytes' | 'memoryAllowanceBytes'
+    'loads' | 'hasIdleCpu' | 'isCpuBound' | 'delayMs' | 'memoryBytes' | 'memoryAllowanceBytes'
   > {
   readonly capacityBytes: number;
   readonly freeBytes: number;

@@ -11,6 +11,8 @@ export type EventType =
   | 'store-up'
   | 'store-disconnected'
   | 'store-down'
+  | 'store-slow'
+  | 'store-recovered'
   | 'store-draining'
   | 'store-drain-cancelled'
   | 'store-removed'
@@ -60,6 +62,7 @@ export const BEFORE_ALL_EVENTS: EventPosition = { term: 0, sequence: 0 };
 const WARNINGS: ReadonlySet<EventType> = new Set<EventType>([
   'store-disconnected',
   'store-down',
+  'store-slow',
   'operation-failed',
   'keyspace-given-up',
   'repair-paused',

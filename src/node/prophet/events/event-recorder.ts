@@ -47,6 +47,7 @@ export class EventRecorder implements OperatorListener {
   readonly #options: EventRecorderOptions;
   /** The condition of each store in the previous round. */
   readonly #stores = new Map<StoreId, StoreCondition>();
+  readonly #slow = new Set<StoreId>();
   /** Running operations, described at their start, because a step may remove a named replica. */
   readonly #actions = new Map<ShardId, Action>();
   readonly #splits: ExpectedSplit[] = [];
@@ -66,7 +67,9 @@ export class EventRecorder implements OperatorListener {
 
   /** Records how the stores have changed since the previous call. */
   compareStores({ stores }: ClusterInfo): void {
-    for (const { id, state, liveness } of stores.values()) {
+    for (const store of stores.values()) {
+      const { id, state, liveness } = store;
+      this.#comparePace(store);
       const before = this.#stores.get(id);
       if (before?.state === state && before.liveness === liveness) continue;
       this.#stores.set(id, { state, liveness });
@@ -78,6 +81,16 @@ export class EventRecorder implements OperatorListener {
       if (state !== 'removed' && (before?.liveness ?? 'up') !== liveness) {
         this.#recordStore(id, this.#livenessEvent(stores.get(id)));
       }
+    }
+  }
+
+  #comparePace({ id, pace, delayMs, liveness }: StoreInfo): void {
+    if (pace === 'slow' && !this.#slow.has(id)) {
+      this.#slow.add(id);
+      const reason = `Its event loop and disk delay work by ${delayMs} ms, far more than on most stores`;
+      this.#recordStore(id, { type: 'store-slow', message: 'is slow', reason });
+    } else if (pace !== 'slow' && this.#slow.delete(id) && liveness === 'up') {
+      this.#recordStore(id, { type: 'store-recovered', message: 'is no longer slow' });
     }
   }
 

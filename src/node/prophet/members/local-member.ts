@@ -31,6 +31,8 @@ export interface LocalMember {
   readonly configured: readonly MemberAddress[];
   /** True if the node was started with `--join`. */
   readonly isJoining: boolean;
+  /** How long work has recently waited for the node's event loop and disk. */
+  delayMs(): number;
   versions(): VersionReport;
   /** Persists the version and propagates it to all peers. */
   storeVersion(clusterVersion: number): Promise<void>;

@@ -91,6 +91,21 @@ export class MemberManager {
     }
   }
 
+  /** Starts a transfer to a voter with none of these names. Returns false if there is none. */
+  transferLeader(avoided: readonly string[]): boolean {
+    const { members, replicas, leader } = this.#view();
+    return members
+      .filter(
+        ({ name, isLeaving, replicaId }) =>
+          !isLeaving && replicaId !== leader && !avoided.includes(name),
+      )
+      .flatMap((member) => replicas.filter(({ replicaId }) => replicaId === member.replicaId))
+      .filter(({ isLearner, isCaughtUp }) => !isLearner && isCaughtUp)
+      .some(({ replicaId }) =>
+        this.#options.group.takeStep({ type: 'transfer-leader', replicaId }),
+      );
+  }
+
   /** Resolves when the change is committed. The Raft configuration follows later. */
   async change(request: ChangeMemberRequest, deadline: number): Promise<void> {
     // Raising the version cannot be undone, so the request is checked first.

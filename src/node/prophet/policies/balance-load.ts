@@ -7,7 +7,7 @@ import type { Plan } from '../operators/plan.ts';
 import { LIMITS } from '../prophet-config.ts';
 import type { ShardInfo, StoreInfo } from '../view/cluster-info.ts';
 import { isHealthy } from '../view/quorum.ts';
-import { acceptsReplica, isOpen, isServing, replicaOf } from './placement.ts';
+import { acceptsReplica, isServing, replicaOf, takesLoad } from './placement.ts';
 import type { PolicyContext } from './policy.ts';
 
 /**
@@ -46,7 +46,7 @@ export function balanceLoad(
   if (!ledger.canBalance()) return undefined;
   const stores = [...cluster.stores.values()].filter(isServing);
   const sources = stores.map((store) => ({ store, least: loads.atLeast(store.id) }));
-  const open = stores.filter(isOpen).map((store) => ({ store, most: loads.atMost(store.id) }));
+  const open = stores.filter(takesLoad).map((store) => ({ store, most: loads.atMost(store.id) }));
   sources.sort((a, b) => b.least - a.least);
   open.sort((a, b) => a.most - b.most);
   const mean = loads.total / stores.length;

@@ -12,7 +12,7 @@ import { type ShardInfo, type StoreInfo, shardsOf } from '../view/cluster-info.t
 import { isHealthy } from '../view/quorum.ts';
 import { isHot } from '../view/shard-conditions.ts';
 import { LIGHT_LOAD } from './balance-load.ts';
-import { acceptsReplica, isOpen, isServing, replicaOf } from './placement.ts';
+import { acceptsReplica, isOpen, isServing, replicaOf, takesLoad } from './placement.ts';
 import type { PolicyContext } from './policy.ts';
 
 const DIFFERENCE_MIN = 2;
@@ -55,7 +55,7 @@ export function balanceLeaders(isFree: IsFree, context: PolicyContext): Plan | u
     isFree,
     countOf: (id) => ledger.leaders(id),
     shardsOn: (id) => cluster.shards.ledBy(id),
-    isTarget: isOpen,
+    isTarget: takesLoad,
     accepts: (shard) => (to) => replicaOn(shard.meta, to.id) !== undefined,
     costOf: leadershipCost,
   });

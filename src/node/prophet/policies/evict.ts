@@ -1,7 +1,8 @@
 // Evicts leaders and replicas from draining stores (lesson 11), and from stores with a full disk
 // until they have free space again (lesson 16). Leaders are transferred first, because that is fast
 // and moves client traffic off the store. The replicas then move one by one to stores with free
-// space. If no store has any, the eviction stalls until an administrator intervenes.
+// space. If no store has any, the eviction stalls until an administrator intervenes. A slow
+// store loses only its leaders, because a quorum does not wait for one slow follower (lesson 15).
 
 import { rejectsWrites } from '../../../lib/kernel/cluster/disk-level.ts';
 import type { StoreId } from '../../../lib/kernel/ids.ts';
@@ -30,6 +31,17 @@ export const FULL_DISK_CHAIN: readonly Policy[] = evictionChain({
   reason: (storeId) => `Disk of store ${storeId} is full`,
 });
 
+const SLOW_STORE: Eviction = {
+  isEvicted: (store) => store.pace === 'slow',
+  mayLead: (store) =>
+    isServing(store) && !rejectsWrites(store.diskLevel) && store.pace === 'normal',
+  reason: (storeId) => `Store ${storeId} is slow`,
+};
+
+export const SLOW_STORE_CHAIN: readonly Policy[] = [
+  (shard, context) => transferLeader(shard, context, SLOW_STORE),
+];
+
 interface Eviction {
   readonly isEvicted: (store: StoreInfo) => boolean;
   /** True for a store that may receive a leader. */
@@ -50,9 +62,13 @@ function transferLeader(
   { isEvicted, mayLead, reason }: Eviction,
 ): Verdict {
   if (shard.leader === undefined || !isOn(cluster, shard.leader, isEvicted)) return undefined;
+  const slowness = (voter: ReplicaDescriptor): number =>
+    Number(isOn(cluster, voter, SLOW_STORE.isEvicted));
   const [next] = votersOf(shard)
     .filter((voter) => isOn(cluster, voter, mayLead) && isCaughtUp(cluster, shard, voter))
-    .sort((a, b) => ledger.leaders(a.storeId) - ledger.leaders(b.storeId));
+    .sort(
+      (a, b) => slowness(a) - slowness(b) || ledger.leaders(a.storeId) - ledger.leaders(b.storeId),
+    );
   if (next === undefined) return undefined;
   return {
     type: 'transfer-leader',

@@ -153,6 +153,11 @@ export function isOpen(store: StoreInfo): boolean {
   return isServing(store) && store.diskLevel === 'roomy';
 }
 
+/** True if balancing may give the store a leader, or other load. */
+export function takesLoad(store: StoreInfo): boolean {
+  return isOpen(store) && store.pace === 'normal';
+}
+
 /** True if the store can be a source: it is serving, up and reachable, at any disk usage. */
 export function isServing(store: StoreInfo): boolean {
   return store.state === 'serving' && store.liveness === 'up' && store.isReachable;

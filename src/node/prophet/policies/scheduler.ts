@@ -1,6 +1,6 @@
 // One scheduling round: a pure function from the cluster's state and the running operators to the
-// plans to start. Policies run in order of priority: repair, drain, eviction from full disks,
-// balance.
+// plans to start. Policies run in order of priority: repair, drain, eviction from full disks and
+// from slow stores, balance.
 
 import type { Running } from '../operators/ledger.ts';
 import { Ledger } from '../operators/ledger.ts';
@@ -10,7 +10,7 @@ import type { ClusterInfo, ShardInfo } from '../view/cluster-info.ts';
 import { balanceLeaders, balanceReplicas } from './balance.ts';
 import { balanceLoad } from './balance-load.ts';
 import { balanceSpace } from './balance-space.ts';
-import { DRAIN_CHAIN, FULL_DISK_CHAIN } from './evict.ts';
+import { DRAIN_CHAIN, FULL_DISK_CHAIN, SLOW_STORE_CHAIN } from './evict.ts';
 import type { PolicyContext } from './policy.ts';
 import { candidates, firstPlan } from './policy.ts';
 import { REPAIR_CHAIN, repairCandidates } from './repair.ts';
@@ -39,6 +39,7 @@ export function schedule(
     { chain: REPAIR_CHAIN, shards: repairCandidates(context) },
     { chain: DRAIN_CHAIN, shards: evicted },
     { chain: FULL_DISK_CHAIN, shards: evicted },
+    { chain: SLOW_STORE_CHAIN, shards: evicted },
   ];
   for (const { chain, shards } of searches) {
     for (const shard of shards) {

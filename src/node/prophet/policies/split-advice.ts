@@ -8,7 +8,7 @@ import { type LoadLedger, replicaCost } from '../operators/load-ledger.ts';
 import type { SplitAdvice } from '../protocol.ts';
 import type { ClusterInfo, StoreInfo } from '../view/cluster-info.ts';
 import { TOLERANCE_PERCENT } from './balance-load.ts';
-import { isOpen, isServing } from './placement.ts';
+import { isServing, takesLoad } from './placement.ts';
 
 export const BALANCED: SplitAdvice = { splitParts: 0, splitObstacle: 'balanced' };
 
@@ -37,7 +37,7 @@ function advise(storeId: StoreId, stores: readonly StoreInfo[], loads: LoadLedge
     isMostlyWrites ? replicaOn(busiest.meta, store.id) === undefined : store.id !== storeId,
   );
   if (candidates.length === 0) return { splitParts: 0, splitObstacle: 'replicated-writes' };
-  if (!candidates.some((store) => store.hasIdleCpu && isOpen(store)))
+  if (!candidates.some((store) => store.hasIdleCpu && takesLoad(store)))
     return { splitParts: 0, splitObstacle: 'no-idle-cpu' };
   const splitParts = Math.max(2, Math.round((cost * stores.length) / loads.led));
   return { splitParts, splitObstacle: '' };

@@ -22,6 +22,7 @@ export const LOCAL: LocalMember = {
   name: 'n1',
   configured: ['n1', 'n2', 'n3'].map((name) => ({ name, address: `${name}:1` })),
   isJoining: true,
+  delayMs: () => 0,
   versions: () => ({ supportedVersion: 1, clusterVersion: 1 }),
   storeVersion: () => assert.fail('No version is raised'),
   askVersions: async () => undefined,

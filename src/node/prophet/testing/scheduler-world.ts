@@ -51,6 +51,7 @@ export class World {
       id,
       state: 'serving',
       liveness: 'up',
+      pace: 'normal',
       isReachable: true,
       isReplaced: false,
       zone: '',

@@ -10,11 +10,15 @@ import type { ReplicaHealth } from '../protocol.ts';
 import type { StoreLifecycle } from '../state/records.ts';
 import type { Liveness, StoreStats } from './heartbeats.ts';
 
+/** Balancing gives a `suspect` store no leaders. A `slow` one also loses those that it has. */
+export type Pace = 'normal' | 'suspect' | 'slow';
+
 export interface StoreInfo extends StoreStats {
   readonly id: StoreId;
   readonly state: StoreLifecycle;
   /** A store whose node came back with another disk is `down` immediately. */
   readonly liveness: Liveness;
+  readonly pace: Pace;
   /** True if the store has an address and has contacted the current Prophet leader. */
   readonly isReachable: boolean;
   /** True if another disk took over the address, so the store is not expected back (lesson 12). */

@@ -59,7 +59,7 @@ function settingOf(...ids: readonly number[]) {
   };
   const onStatusChanged = (id: number): void => view.invalidate(id);
   const heartbeats = new Heartbeats({ startedAt: 0, shards, config: CONFIG, onStatusChanged });
-  const view = new ClusterView({ state }, heartbeats);
+  const view = new ClusterView({ state }, heartbeats, () => 'normal');
   for (const id of ids) view.invalidate(id);
   return { state, heartbeats, view };
 }
@@ -109,7 +109,7 @@ test('after any changes, the view equals one that is built from scratch', () => 
     now += random.below(100) === 0 ? CONFIG.storeDownMs : random.below(500);
     changeSomething(setting, { random, now, step });
     if (random.below(3) === 0) continue;
-    const fresh = new ClusterView(setting, setting.heartbeats);
+    const fresh = new ClusterView(setting, setting.heartbeats, () => 'normal');
     for (const id of ids) fresh.invalidate(id);
     assert.deepEqual(contentOf(setting.view.at(now)), contentOf(fresh.at(now)), `Step ${step}`);
   }

@@ -6,7 +6,7 @@ import { parseHostPort } from '../../../lib/kernel/quantity.ts';
 import type { ProphetState } from '../state/command-checks.ts';
 import type { StoreRecord } from '../state/records.ts';
 import { successorOf } from '../state/succession.ts';
-import type { ClusterInfo, ShardInfo, StoreInfo } from './cluster-info.ts';
+import type { ClusterInfo, Pace, ShardInfo, StoreInfo } from './cluster-info.ts';
 import type { Heartbeats } from './heartbeats.ts';
 import { affectsConditions } from './shard-conditions.ts';
 import { ShardIndex } from './shard-index.ts';
@@ -23,15 +23,21 @@ const UNREPORTED: Omit<ShardInfo, 'meta'> = {
 export class ClusterView {
   readonly #known: { readonly state: ProphetState };
   readonly #heartbeats: Heartbeats;
+  readonly #paceOf: (storeId: StoreId) => Pace;
   readonly #stores = new Map<StoreId, StoreInfo>();
   readonly #shards = new ShardIndex();
   readonly #stale = new Set<ShardId>();
   /** The replication factor with which the shards were evaluated. */
   #maxReplicas = 0;
 
-  constructor(known: { readonly state: ProphetState }, heartbeats: Heartbeats) {
+  constructor(
+    known: { readonly state: ProphetState },
+    heartbeats: Heartbeats,
+    paceOf: (storeId: StoreId) => Pace,
+  ) {
     this.#known = known;
     this.#heartbeats = heartbeats;
+    this.#paceOf = paceOf;
   }
 
   /** Must be called whenever a shard's record or status has changed. */
@@ -65,6 +71,7 @@ export class ClusterView {
       id: store.id,
       state: store.state,
       liveness: hasSuccessor ? 'down' : this.#heartbeats.liveness(store.id, now),
+      pace: this.#paceOf(store.id),
       isReachable: this.#heartbeats.hasContact(store.id) && store.address !== '',
       isReplaced: store.address === '',
       zone: store.labels[ZONE_LABEL] ?? '',

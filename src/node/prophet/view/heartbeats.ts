@@ -29,6 +29,9 @@ export interface StoreStats {
   readonly snapshotsSending: number;
   readonly snapshotsReceiving: number;
   readonly hasIdleCpu: boolean;
+  readonly isCpuBound: boolean;
+  /** 0 if the store has not reported it. */
+  readonly delayMs: number;
   readonly memoryBytes: number;
   /** The most memory that the store's replicas may use, or Infinity if it has not reported it. */
   readonly memoryAllowanceBytes: number;
@@ -72,6 +75,8 @@ export const NO_STATS: StoreStats = {
   snapshotsSending: 0,
   snapshotsReceiving: 0,
   hasIdleCpu: false,
+  isCpuBound: false,
+  delayMs: 0,
   memoryBytes: 0,
   memoryAllowanceBytes: Number.POSITIVE_INFINITY,
   corrupt: new Map(),
@@ -121,6 +126,8 @@ export class Heartbeats {
       snapshotsSending: request.snapshotsSending,
       snapshotsReceiving: request.snapshotsReceiving,
       hasIdleCpu: request.hasIdleCpu === true,
+      isCpuBound: request.isCpuBound === true,
+      delayMs: request.delayMs ?? 0,
       memoryBytes: request.memoryBytes ?? 0,
       memoryAllowanceBytes: request.memoryAllowanceBytes || Number.POSITIVE_INFINITY,
       corrupt: new Map(

@@ -42,6 +42,7 @@ export function affectsConditions(before: StoreInfo | undefined, after: StoreInf
   return (
     before?.state !== after.state ||
     before.liveness !== after.liveness ||
+    (before.pace === 'slow') !== (after.pace === 'slow') ||
     rejectsWrites(before.diskLevel) !== rejectsWrites(after.diskLevel) ||
     isMemoryCrowded(before) !== isMemoryCrowded(after) ||
     isDiskRationed(before) !== isDiskRationed(after) ||
@@ -60,7 +61,8 @@ function needsRepair(cluster: ClusterInfo, shard: ShardInfo): boolean {
   );
 }
 
-function needsEviction({ stores }: ClusterInfo, { meta }: ShardInfo): boolean {
+function needsEviction({ stores }: ClusterInfo, { meta, leader }: ShardInfo): boolean {
+  if (leader !== undefined && stores.get(leader.storeId)?.pace === 'slow') return true;
   return meta.replicas.some(({ storeId }) => {
     const store = stores.get(storeId);
     return store !== undefined && (store.state === 'draining' || rejectsWrites(store.diskLevel));

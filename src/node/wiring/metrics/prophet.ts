@@ -26,6 +26,10 @@ export const PROPHET_METRICS: MetricTable = {
     help: 'Number of stores by state, as seen by the Prophet leader; 0 on all other nodes.',
     labels: { state: ['up', 'disconnected', 'down', 'draining'] },
   },
+  matrixkv_prophet_slow_stores: {
+    type: 'gauge',
+    help: 'Number of stores that lose their leaders because they are slow, as seen by the Prophet leader; 0 on all other nodes.',
+  },
   matrixkv_prophet_store_liveness: {
     type: 'gauge',
     help: 'Number of stores by lifecycle state and liveness, as seen by the Prophet leader. It shows whether a draining store is alive.',

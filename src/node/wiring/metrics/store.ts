@@ -55,6 +55,10 @@ export const STORE_METRICS: MetricTable = {
     type: 'counter',
     help: 'Replicas found corrupt and quarantined since the node started.',
   },
+  matrixkv_store_delay_seconds: {
+    type: 'gauge',
+    help: 'Event loop delay plus write latency, as the median of about 11 s. Prophet compares it between stores.',
+  },
   matrixkv_store_turn_seconds: {
     type: 'histogram',
     help: 'Duration of the synchronous part of a store loop turn, which blocks the event loop.',
