@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../lib/kernel/bytes.ts';
 import { SystemClock, yieldToEventLoop } from '../lib/kernel/clock.ts';
+import { ManualClock } from '../node/server/testing/memory-services.ts';
 import { CLIENT_LIMITS } from './limits.ts';
 import { NodeStream } from './node-stream.ts';
 import { getRequest, writeRequest } from './requests.ts';
@@ -85,4 +86,23 @@ test('reads wait while the connection applies backpressure', async () => {
   node.stream.onDrain();
   await node.endTurn();
   assert.deepEqual(node.sizes(), [256, 70]);
+});
+
+test("a handshake that arrives during the program's own stall is in time", (t) => {
+  const clock = new ManualClock();
+  const destroy = t.mock.fn();
+  const stream = new NodeStream({
+    address: 'node:1',
+    clock,
+    limits: CLIENT_LIMITS,
+    clusterId: '',
+    onHandshake() {},
+    onPlaces() {},
+    onClose() {},
+    dial: () => ({ end() {}, destroy, pause() {}, resume() {}, write: () => true }),
+  });
+  clock.advance(12_000);
+  stream.onFrame({ clusterId: 'cluster', answers: [], places: [], receivingAfter: undefined });
+  clock.advance(12_000);
+  assert.equal(destroy.mock.callCount(), 0);
 });

@@ -4,7 +4,7 @@
 // sent ahead of the first operations, and therefore only to a node of the expected cluster.
 
 import { assert } from '../lib/kernel/assert.ts';
-import type { Clock, Timer } from '../lib/kernel/clock.ts';
+import { afterSilence, type Clock, type Timer } from '../lib/kernel/clock.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
 import type { Place } from '../lib/kernel/place.ts';
 import type { SessionStamp } from '../lib/kernel/write-session.ts';
@@ -173,7 +173,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     if (!this.isConnected || this.#pingTimer !== undefined) return;
     if (!this.#isUnresponsive) this.#link.write(PING);
     this.#isUnresponsive = true;
-    this.#pingTimer = clock.after(limits.pingTimeoutMs, () => {
+    this.#pingTimer = afterSilence(clock, limits.pingTimeoutMs, () => {
       this.#pingTimer = undefined;
       onTimeout();
     });
@@ -274,7 +274,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
 
   #expect(what: 'handshake' | 'end of stream'): Timer {
     const { clock, limits, address, credentials } = this.#options;
-    return clock.after(limits.handshakeTimeoutMs, () => {
+    return afterSilence(clock, limits.handshakeTimeoutMs, () => {
       const text =
         credentials !== undefined && this.#dialledWith === undefined
           ? 'The token or certificate function has not returned'

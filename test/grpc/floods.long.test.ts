@@ -1,9 +1,9 @@
-// Each known flood of HTTP/2, on a real node. It must end its connection early and take little
-// memory, while another keyspace is served.
+// Each known flood of HTTP/2, on a real node. It must take little memory while another keyspace is
+// served, and end its connection early unless an honest client could cause it.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { after, describe, test } from 'node:test';
+import { after, test } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { uint32s } from '../../src/lib/grpc-server/http2/frame-writer.ts';
 import { encodeFields } from '../../src/lib/grpc-server/http2/hpack.ts';
@@ -17,7 +17,7 @@ import {
 } from '../../src/lib/grpc-server/testing/raw-client.ts';
 import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../src/lib/kernel/clock.ts';
-import { KV } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { KV, Watch } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel } from '../../src/lib/wire/grpc/unary-channel.ts';
 import { samplesIn, sumOf } from '../harness/metric-samples.ts';
 import { PlainNodes } from '../harness/plain-nodes.ts';
@@ -27,6 +27,9 @@ const MIB = 2 ** 20;
 const RANGE = `/${KV.typeName}/Range`;
 const key = utf8('key');
 const GET = KV.methods.range.request.encode({ key });
+const WATCH = Watch.methods.watch.request.encode({
+  requestUnion: { case: 'createRequest', value: { key } },
+});
 
 const nodes = await PlainNodes.prepare({ nodes: 1 });
 after(() => nodes.close());
@@ -81,7 +84,6 @@ const continuing = (id: number, payload?: Buffer) => [
 
 /** The frames of each step, which gets the next stream id. */
 const FAST_FLOODS: Readonly<Record<string, (id: number) => readonly Buffer[]>> = {
-  'rapid resets': (id) => [...getFrames(id), frame(FRAME.rstStream, id, uint32s(ERROR.cancel))],
   'resets by the server': (id) => [...getFrames(id), frame(FRAME.windowUpdate, id, uint32s(0))],
   'streams beyond the limit': (id) => [openFrame(id, '/grpc.health.v1.Health/Watch')],
   'CONTINUATION frames': (id) => continuing(id, anyField),
@@ -111,34 +113,36 @@ test('a window that opens byte by byte ends its connection', async () => {
   assert.equal(client.goAwayCode, ERROR.enhanceYourCalm);
 });
 
-describe('a slow client loses its connection', { concurrency: true }, () => {
-  /** It also learns of a close that it does not read, because a write then fails. */
-  async function trickle(client: RawClient, bytes: Buffer): Promise<void> {
-    const timer = setInterval(() => client.send(bytes), 200);
-    await whileServing(client.ended).finally(() => clearInterval(timer));
-  }
-
-  test('while it sends headers', async () => {
+for (const [method, request] of [
+  [RANGE, GET],
+  [`/${KV.typeName}/Put`, KV.methods.put.request.encode({ key: utf8('other') })],
+  [`/${Watch.typeName}/Watch`, WATCH],
+] as const) {
+  test(`a flood of rapid resets of ${method} takes little memory, and ends nothing`, async () => {
     const client = connect();
-    client.acknowledgesPings = false;
-    client.send(frame(FRAME.headers, 1, anyField));
-    await trickle(client, frame(FRAME.continuation, 1, Buffer.of(0x82)));
+    const framesOf = (id: number) => [
+      openFrame(id, method),
+      requestFrame(id, request),
+      frame(FRAME.rstStream, id, uint32s(ERROR.cancel)),
+    ];
+    client.send(
+      Buffer.concat(Array.from({ length: 15_000 }, (_, at) => framesOf(2 * at + 1)).flat()),
+    );
+    await whileServing(client.settle());
+    assert.equal(client.hasEnded, false);
   });
+}
 
-  test('while it sends a frame', async () => {
-    const client = connect();
-    client.send(frame(FRAME.headers, 1, Buffer.alloc(16_000)).subarray(0, 9));
-    await trickle(client, Buffer.of(0x82));
-  });
-
-  test('if it does not read its responses', async () => {
-    const client = connect({ initialWindowSize: 2 ** 30 });
-    await once(client.socket, 'data');
-    client.socket.pause();
-    client.send(frame(FRAME.windowUpdate, 0, uint32s(2 ** 30)));
-    client.send(...Array.from({ length: 1000 }, (_, at) => getFrames(2 * at + 1)).flat());
-    await trickle(client, frame(FRAME.ping, 0, Buffer.alloc(8)));
-  });
+test('a client that does not read takes little memory, and its pings end its connection', async () => {
+  const client = connect({ initialWindowSize: 2 ** 30 });
+  await once(client.socket, 'data');
+  client.socket.pause();
+  client.send(frame(FRAME.windowUpdate, 0, uint32s(2 ** 30)));
+  client.send(...Array.from({ length: 1000 }, (_, at) => getFrames(2 * at + 1)).flat());
+  // It learns of the close because a write fails.
+  const pings = Buffer.alloc(17 * 500, frame(FRAME.ping, 0, Buffer.alloc(8)));
+  const timer = setInterval(() => client.send(pings), 200);
+  await whileServing(client.ended).finally(() => clearInterval(timer));
 });
 
 test('clients with closed windows lose their connections when they exhaust the budget', async () => {

@@ -22,6 +22,7 @@ import { callFields, frame, openFrame, RawClient, requestFrame } from './testing
 const HOLD = '/test.Test/Hold';
 const ECHO = '/test.Test/Echo';
 const MIB = 2 ** 20;
+const HOUR_MS = 3_600_000;
 
 /** `Hold` leaves its calls to the test, and `Echo` returns the bytes that it gets. */
 async function serve(t: TestContext, anonymous?: AnonymousLimiter) {
@@ -60,7 +61,11 @@ async function serve(t: TestContext, anonymous?: AnonymousLimiter) {
     await client.settle();
     return calls.at(-1) ?? assert.fail('The call has not arrived');
   };
-  return { server, clock, calls, raw, dial, hold };
+  /** Lets time pass without a stall. */
+  const pass = (ms: number): void => {
+    for (let left = ms; left > 0; left -= TICK_MS) clock.advance(TICK_MS);
+  };
+  return { server, clock, calls, raw, dial, hold, pass };
 }
 
 function request(session: ClientHttp2Session, path: string, more: OutgoingHttpHeaders = {}) {
@@ -70,6 +75,8 @@ function request(session: ClientHttp2Session, path: string, more: OutgoingHttpHe
 
 const dataBytes = (client: RawClient, streamId: number) =>
   client.of(FRAME.data, streamId).reduce((sum, { payload }) => sum + payload.length, 0);
+const streamIds = (count: number) => Array.from({ length: count }, (_, at) => 2 * at + 3);
+const cancelFrame = (id: number) => frame(FRAME.rstStream, id, uint32s(ERROR.cancel));
 const resetCode = (client: RawClient, streamId: number) =>
   client.of(FRAME.rstStream, streamId)[0]?.payload.readUInt32BE();
 
@@ -292,8 +299,10 @@ test('a drain serves the calls on their way, refuses later ones, and then closes
   calls[1]?.end(OK);
   await client.ended;
   assert.equal(client.of(FRAME.headers).length, 2);
-  // The client never closes its side.
-  clock.advance(5000);
+  // The client never closes its side, and may still be reading.
+  clock.advance(60_000);
+  assert.equal(first.connection.socket.destroyed, false);
+  clock.advance(60_000);
   assert.equal(first.connection.socket.destroyed, true);
 });
 
@@ -310,34 +319,189 @@ test('a close sends the status of a call that has just ended, and cancels the ot
   assert.deepEqual([ending.of(FRAME.headers).length, onCancel.mock.callCount()], [1, 1]);
 });
 
-test('a client that does not return a ping loses its connection and its calls', async (t) => {
-  const { raw, hold, clock } = await serve(t);
-  const client = raw();
-  const call = await hold(client);
-  client.acknowledgesPings = false;
-  for (let tick = 0; tick < 4; tick += 1) {
-    // Neither other traffic nor a guess counts.
-    client.send(frame(FRAME.ping, 0, Buffer.alloc(8, 1), FLAG.ack));
-    await client.settle();
-    assert.equal(client.hasEnded, false);
-    clock.advance(TICK_MS);
-  }
-  await Promise.all([client.ended, call.closed]);
+test('a paused client keeps its calls for two hours and 20 s, as with etcd', async (t) => {
+  const { raw, hold, pass } = await serve(t);
+  const [paused, idle] = [raw(), raw()];
+  const [lost, kept] = [await hold(paused), await hold(idle)];
+  paused.socket.pause();
+  pass(2 * HOUR_MS + TICK_MS);
+  assert.equal(lost.connection.socket.destroyed, false);
+  await idle.until(() => idle.of(FRAME.ping).some(({ flags }) => flags === 0));
+  await idle.settle();
+  pass(20_000);
+  assert.equal(lost.connection.socket.destroyed, false);
+  pass(TICK_MS);
+  await lost.closed;
+  assert.equal(kept.connection.socket.destroyed, false);
 });
 
-test('a client may cancel thousands of calls that it has waited for', async (t) => {
-  const { raw, hold, clock, calls } = await serve(t);
+test('a client that returns no ping lives while it sends or receives', async (t) => {
+  const { raw, hold, pass } = await serve(t);
+  const [sending, receiving] = [raw(), raw()];
+  const [upload, download] = [await hold(sending), await hold(receiving)];
+  sending.acknowledgesPings = false;
+  receiving.acknowledgesPings = false;
+  // The frame never ends.
+  sending.send(frame(FRAME.data, 1, Buffer.alloc(100)).subarray(0, 9));
+  for (let hours = 1; hours <= 5; hours += 1) {
+    sending.send(Buffer.of(0));
+    download.write([Buffer.of(0)]);
+    await once(upload.connection.socket, 'data');
+    await receiving.until(() => dataBytes(receiving, 1) === hours);
+    pass(HOUR_MS);
+    for (const { connection } of [upload, download]) assert.ok(!connection.socket.destroyed);
+  }
+});
+
+test("the server's own stall does not count against a client", async (t) => {
+  const { raw, hold, clock } = await serve(t);
+  const call = await hold(raw());
+  for (let stalls = 0; stalls < 10; stalls += 1) clock.advance(3 * HOUR_MS);
+  assert.equal(call.connection.socket.destroyed, false);
+});
+
+for (const [what, start, more] of [
+  ['a header block', frame(FRAME.headers, 3), frame(FRAME.continuation, 3, Buffer.of(0x82))],
+  ['a HEADERS frame', frame(FRAME.headers, 3, Buffer.alloc(99)).subarray(0, 9), Buffer.of(0x82)],
+] as const) {
+  test(`${what} must arrive within a minute, even if its bytes keep coming`, async (t) => {
+    const { raw, hold, pass } = await serve(t);
+    const client = raw();
+    const { socket } = (await hold(client)).connection;
+    client.send(start);
+    for (let ms = 0; ms <= 60_000; ms += TICK_MS) {
+      assert.equal(socket.destroyed, false);
+      client.send(more);
+      await once(socket, 'data');
+      pass(TICK_MS);
+    }
+    assert.equal(socket.destroyed, true);
+  });
+}
+
+test('a drain waits a minute for a client to confirm it, and ends none of its calls', async (t) => {
+  const { server, raw, hold, pass } = await serve(t);
   const client = raw();
-  (await hold(client)).connection.allowStreams(10_000);
-  const ids = Array.from({ length: 4999 }, (_, at) => 2 * at + 3);
+  client.acknowledgesPings = false;
+  const call = await hold(client);
+  server.drain();
+  for (const goAways of [1, 2]) {
+    pass(30_000);
+    await client.settle();
+    assert.deepEqual([client.of(FRAME.goAway).length, call.isOpen], [goAways, true]);
+  }
+});
+
+test('thousands of calls that a drain refuses do not end the one before them', async (t) => {
+  const { server, raw, hold } = await serve(t);
+  const client = raw();
+  const call = await hold(client);
+  void server.finish(new Set());
+  client.send(...streamIds(3000).flatMap((id) => [openFrame(id, HOLD), requestFrame(id)]));
+  await client.settle();
+  assert.deepEqual([client.goAwayCode, call.isOpen], [ERROR.none, true]);
+});
+
+test('a client may cancel any number of calls at once, and keeps its other calls', async (t) => {
+  const { raw, hold, calls } = await serve(t);
+  const client = raw();
+  const call = await hold(client);
+  client.send(...streamIds(10_000).flatMap((id) => [openFrame(id, HOLD), cancelFrame(id)]));
+  await client.settle();
+  assert.deepEqual([client.hasEnded, calls.filter(({ isOpen }) => isOpen)], [false, [call]]);
+});
+
+test('a client may cancel thousands of old calls that the server has just ended', async (t) => {
+  const { raw, hold, pass, calls } = await serve(t);
+  const client = raw();
+  (await hold(client)).connection.allowStreams(20_000);
+  const ids = streamIds(15_000);
   client.send(...ids.map((id) => openFrame(id, HOLD)));
+  await client.settle();
+  for (const call of calls) call.end(OK);
   for (let tick = 0; tick < 20; tick += 1) {
     await client.settle();
-    clock.advance(TICK_MS);
+    pass(TICK_MS);
   }
-  client.send(...ids.map((id) => frame(FRAME.rstStream, id, uint32s(ERROR.cancel))));
+  const update = (id: number) => frame(FRAME.windowUpdate, id, uint32s(5));
+  client.send(...ids.flatMap((id) => [update(id), requestFrame(id), cancelFrame(id)]));
   await client.settle();
-  assert.deepEqual([client.hasEnded, calls.length], [false, 5000]);
+  assert.equal(client.goAwayCode, undefined);
+});
+
+/** Opens 20,000 calls of 0.25 ms each. Returns how long their connection was not read. */
+async function pausedMsOf(t: TestContext, framesAfter: (id: number) => Buffer[]): Promise<number> {
+  const { server, raw, hold, clock } = await serve(t);
+  const client = raw();
+  const { connection } = await hold(client);
+  connection.allowStreams(30_000);
+  let calls = 0;
+  server.addMethod('test.Test', 'Work', () => {
+    calls += 1;
+    clock.advance(0.25);
+  });
+  const ids = streamIds(20_000);
+  client.send(...ids.flatMap((id) => [openFrame(id, '/test.Test/Work'), ...framesAfter(id)]));
+  let pausedMs = 0;
+  let resumeAt = 0;
+  const after = clock.after.bind(clock);
+  t.mock.method(clock, 'after', (delayMs: number, ring: () => void) => {
+    if (delayMs !== TICK_MS) resumeAt = clock.now() + delayMs;
+    return after(delayMs, ring);
+  });
+  const isWaiting = () => connection.socket.isPaused() && clock.now() < resumeAt;
+  while (calls < ids.length && !client.hasEnded) {
+    await new Promise(setImmediate);
+    for (; isWaiting(); pausedMs += 1) clock.advance(1);
+  }
+  assert.equal(client.goAwayCode, undefined);
+  return pausedMs;
+}
+
+test('cancelled calls get half of the time, even if each reset lags behind', async (t) => {
+  for (const lag of [0, 1000]) {
+    const pausedMs = await pausedMsOf(t, (id) =>
+      id > 2 * lag + 1 ? [cancelFrame(id - 2 * lag)] : [],
+    );
+    assert.ok(pausedMs > 2000 && pausedMs <= 3000, `5 s of work, ${pausedMs} ms of pauses`);
+  }
+});
+
+test('other work gets a turn between the chunks of a backlog of cancelled calls', async (t) => {
+  const { raw, hold, calls } = await serve(t);
+  const client = raw();
+  await hold(client);
+  client.send(...streamIds(5000).flatMap((id) => [openFrame(id, HOLD), cancelFrame(id)]));
+  while (calls.length <= 5000 && !client.hasEnded) {
+    const before = calls.length;
+    await new Promise(setImmediate);
+    assert.ok(calls.length - before < 1500, `${calls.length - before} calls in one turn`);
+  }
+  assert.equal(client.hasEnded, false);
+});
+
+test('a busy client that cancels a tenth of its calls is never paused', async (t) => {
+  assert.equal(await pausedMsOf(t, (id) => (id % 20 === 1 ? [cancelFrame(id)] : [])), 0);
+});
+
+test('a client that provokes responses to its resets and reads none loses its connection', async (t) => {
+  const { raw, hold } = await serve(t);
+  const client = raw();
+  const call = await hold(client);
+  // A corked socket completes no write, like one whose buffers are full.
+  call.connection.socket.cork();
+  const frames = (id: number) => [openFrame(id, HOLD), cancelFrame(id), requestFrame(id)];
+  client.send(...streamIds(10_000).flatMap(frames));
+  await client.ended;
+  assert.equal(client.goAwayCode, ERROR.enhanceYourCalm);
+});
+
+test('a client cannot save up for a long flood', async (t) => {
+  const client = (await serve(t)).raw();
+  client.send(...streamIds(40_000).flatMap((id) => [openFrame(id, HOLD), cancelFrame(id)]));
+  client.send(Buffer.alloc(9 * 100_001, frame(0xee)));
+  await client.settle();
+  assert.equal(client.goAwayCode, ERROR.enhanceYourCalm);
 });
 
 test('a client may follow each response with a ping and window updates', async (t) => {

@@ -10,6 +10,7 @@ import {
   type Protocol,
   type ProtocolDetector,
 } from '../../lib/wire/tcp/first-bytes.ts';
+import { enableTcpKeepalive } from '../../lib/wire/tcp/tcp-keepalive.ts';
 
 export interface SharedPortOptions {
   readonly server: Server;
@@ -57,6 +58,7 @@ export class SharedPort {
       socket.destroy();
       return;
     }
+    enableTcpKeepalive(socket);
     this.#undecided.add(socket);
     const { clock, detect = detectProtocol } = this.#options;
     detect(socket, {

@@ -460,6 +460,16 @@ test('a burst of clients is spread over iterations of the event loop, and delays
   });
 });
 
+test("the node's own stall does not time out a handshake", async () => {
+  const node = await startNode('require');
+  const socket = connectPlain(portOf(node.clientAddress), '127.0.0.1').on('error', () => {});
+  await new Promise((resolve) => socket.resume().write(Buffer.of(0x16, 3, 1), resolve));
+  await openTls(node.clientAddress);
+  node.clock.advance(15_000);
+  assert.deepEqual(node.warnings, []);
+  socket.destroy();
+});
+
 test('a new handshake replaces the oldest one at the limit', async () => {
   const node = await startNode('require');
   const stalled: Socket[] = [];

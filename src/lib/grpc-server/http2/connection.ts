@@ -3,7 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { EMPTY } from '../../kernel/bytes.ts';
-import type { Clock, Timer } from '../../kernel/clock.ts';
+import { afterSilence, type Clock, type Timer } from '../../kernel/clock.ts';
 import { InFlightMap } from '../../kernel/in-flight.ts';
 import { FloodGuard, flooded } from './flood-guard.ts';
 import { type Frame, FrameReader, readUint31 } from './frame-reader.ts';
@@ -22,6 +22,7 @@ import {
 } from './protocol.ts';
 import { ReceiveWindow, WINDOW_BYTES } from './receive-window.ts';
 import { isRegularField, RequestParser } from './request-headers.ts';
+import { ResetPacer } from './reset-pacer.ts';
 import { Sender } from './sender.ts';
 import { encodeSettings, readSettings, windowTooLarge } from './settings.ts';
 import { Stream } from './stream.ts';
@@ -34,16 +35,22 @@ export interface ConnectionOptions {
 
 /** Clients queue further requests until a stream is free. */
 const STREAMS_MAX = 1024;
-/** A client that resets a stream this soon has not waited for a response. */
-const RAPID_RESET_MS = 50;
 /** How many reset streams are remembered, so that their frames still in flight are ignored. */
 const RECENT_RESETS_MAX = 128;
 /** The control frames that may wait for the socket, besides one for each stream. */
 const UNSENT_ACKS_MAX = 4096;
 /** The flood guard charges this many bytes of headers like one frame, which takes as long. */
 const HEADER_BYTES_PER_COST = 8 * 1024;
-/** How long a client may take to read the rest and to close its side. */
-const LINGER_MS = { graceful: 5000, abrupt: 1000 } as const;
+/** It charges a change of the windows of this many streams like one frame too. */
+const STREAMS_PER_COST = 64;
+/**
+ * How long a client may take to read the rest and to close its side. Megabytes can still be on
+ * their way, and a closed socket would answer the client's window updates with a TCP reset.
+ */
+const LINGER_MS = { graceful: 120_000, abrupt: 1000 } as const;
+/** How long the final GOAWAY waits for a client to confirm the first one. */
+const GO_AWAY_MS_MAX = 60_000;
+const PINGS = { keepalive: Buffer.from('liveness'), goAway: Buffer.from('draining') } as const;
 
 export class Connection {
   readonly socket: Socket;
@@ -55,6 +62,7 @@ export class Connection {
   readonly #guard = new FloodGuard();
   readonly #sender: Sender;
   readonly #keepalive: Keepalive;
+  readonly #pacer: ResetPacer;
   readonly #streams = new InFlightMap<number, Stream>();
   readonly #recentResets = new Set<number>();
   #streamsMax = STREAMS_MAX;
@@ -66,7 +74,8 @@ export class Connection {
   #hasSettings = false;
   /** `warned`: the first GOAWAY was sent. `draining`: the second was, and no stream is accepted. */
   #state: 'open' | 'warned' | 'draining' | 'closed' = 'open';
-  #linger: Timer | undefined;
+  /** Limits the state `warned`, and later the wait for the socket to close. */
+  #timer: Timer | undefined;
 
   /** Takes over the socket, whose next bytes must be the client's preface. */
   constructor(socket: Socket, options: ConnectionOptions) {
@@ -78,13 +87,17 @@ export class Connection {
       clock,
       guard: this.#guard,
       onComplete: (id) => this.#onComplete(id),
+      onProgress: () => this.#keepalive.noteProgress(),
     });
     this.#keepalive = new Keepalive({
       clock,
-      sendPing: (payload) => this.#sender.control(FRAME.ping, 0, payload),
-      onTick: () => this.#guard.decay(),
+      sendPing: () => this.#sender.control(FRAME.ping, 0, PINGS.keepalive),
+      awaitedHeaders: () =>
+        this.#hasSettings ? (this.#blocks.streamId ?? this.#reader.headersStreamId) : 0,
+      onTick: () => this.#guard.refill(),
       onTimeout: () => socket.destroy(),
     });
+    this.#pacer = new ResetPacer(socket, clock);
     const settings = encodeSettings({
       maxConcurrentStreams: STREAMS_MAX,
       initialWindowSize: WINDOW_BYTES,
@@ -97,7 +110,7 @@ export class Connection {
     socket.on('error', () => {}); // The close event that follows reports it.
     socket.on('close', () => {
       this.#end(0);
-      this.#linger?.cancel();
+      this.#timer?.cancel();
     });
   }
 
@@ -120,7 +133,8 @@ export class Connection {
     if (this.#state !== 'open') return;
     this.#state = 'warned';
     this.#sender.control(FRAME.goAway, 0, uint32s(UINT31_MAX, ERROR.none));
-    this.#keepalive.ping(() => this.refuseStreams());
+    this.#sender.control(FRAME.ping, 0, PINGS.goAway);
+    this.#timer = afterSilence(this.#options.clock, GO_AWAY_MS_MAX, () => this.refuseStreams());
   }
 
   /** Sends the final GOAWAY at once. The client repeats the refused requests elsewhere. */
@@ -140,8 +154,10 @@ export class Connection {
   #onChunk(chunk: Buffer): void {
     if (this.#state === 'closed') return;
     this.#now = this.#options.clock.now();
+    this.#keepalive.noteProgress();
     try {
       this.#reader.push(chunk);
+      this.#pacer.endChunk(this.#now);
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
       this.#sendGoAway(error.code, error.message);
@@ -162,13 +178,13 @@ export class Connection {
     else if (type === FRAME.rstStream) this.#onReset(frame);
     else this.#onOverhead(frame);
     this.#guard.check();
+    if (this.#sender.queuedControlFrames > this.#streamsMax + UNSENT_ACKS_MAX) throw flooded();
   }
 
   /** Ignores unknown frames, and the client's GOAWAY, which concerns only pushed streams. */
   #onOverhead(frame: Frame): void {
     const { type } = frame;
     this.#guard.spend('overhead');
-    if (this.#sender.queuedControlFrames > this.#streamsMax + UNSENT_ACKS_MAX) throw flooded();
     if (type === FRAME.windowUpdate) this.#onWindowUpdate(frame);
     else if (type === FRAME.ping) this.#onPing(frame);
     else if (type === FRAME.settings) this.#onSettings(frame);
@@ -197,8 +213,16 @@ export class Connection {
 
   #open({ streamId: id, endsStream, list }: HeaderBlock): void {
     this.#lastId = id;
+    this.#guard.earn('request');
+    this.#pacer.noteStream();
+    if (this.#state === 'draining') {
+      // The client may not have read the GOAWAY yet.
+      this.#pacer.noteReset();
+      this.#sendReset(id, ERROR.refusedStream);
+      return;
+    }
     const request = this.#requests.read(list);
-    const isRefused = this.#state === 'draining' || this.#streams.size >= this.#streamsMax;
+    const isRefused = this.#streams.size >= this.#streamsMax;
     if (request === undefined || isRefused) {
       this.#fail(id, isRefused ? ERROR.refusedStream : ERROR.protocol);
       return;
@@ -212,7 +236,6 @@ export class Connection {
     });
     this.#streams.set(id, stream);
     this.#lastAcceptedId = id;
-    this.#guard.earn('request');
     this.#options.onStream(stream, this);
     if (endsStream) this.#deliver(stream, EMPTY, true);
   }
@@ -240,9 +263,8 @@ export class Connection {
 
   #onReset({ streamId }: Frame): void {
     const stream = this.#streamOf(streamId);
-    // Other resets are free, because the limit on streams bounds their rate.
     if (stream === undefined) this.#guard.spend('overhead');
-    else if (this.#now - stream.openedAt < RAPID_RESET_MS) this.#guard.spend('rapidReset');
+    this.#pacer.noteReset();
     stream?.close(false);
     this.#remove(streamId);
   }
@@ -264,8 +286,8 @@ export class Connection {
   }
 
   #onPing({ flags, payload }: Frame): void {
-    if (flags & FLAG.ack) this.#keepalive.onAck(payload);
-    else this.#sender.acknowledgePing(Buffer.from(payload));
+    if ((flags & FLAG.ack) === 0) this.#sender.acknowledgePing(Buffer.from(payload));
+    else if (this.#state === 'warned' && PINGS.goAway.equals(payload)) this.refuseStreams();
   }
 
   #onSettings({ flags, payload }: Frame): void {
@@ -276,6 +298,7 @@ export class Connection {
     if (headerTableSize !== undefined) this.#sender.owesTableSize = true;
     if (initialWindowSize === undefined) return;
     this.#sender.initialWindowBytes = initialWindowSize;
+    this.#guard.spend('overhead', Math.floor(this.#streams.size / STREAMS_PER_COST));
     for (const { response } of this.#streams.values()) {
       if (this.#sender.windowOf(response) > UINT31_MAX) throw windowTooLarge();
       if (response.queuedBytes > 0) this.#sender.wake(response);
@@ -290,7 +313,8 @@ export class Connection {
 
   /** A stream error, which the client has caused. */
   #fail(id: number, code: ErrorCode): void {
-    this.#guard.spend('rapidReset');
+    this.#guard.spend('streamError');
+    this.#pacer.noteReset();
     this.#streams.get(id)?.close(false);
     this.#sendReset(id, code);
   }
@@ -338,7 +362,7 @@ export class Connection {
     this.#streams.clear();
     if (this.socket.destroyed) return;
     this.socket.end();
-    this.#linger?.cancel();
-    this.#linger = this.#options.clock.after(lingerMs, () => this.socket.destroy());
+    this.#timer?.cancel();
+    this.#timer = this.#options.clock.after(lingerMs, () => this.socket.destroy());
   }
 }

@@ -1,22 +1,26 @@
 // Ends a connection that floods us with frames that carry no request. Such frames spend credit.
-// Requests and responses earn it, because clients follow them with pings and window updates.
+// Requests and responses earn it, because clients follow them with pings, window updates and
+// resets. Credit does not expire, because those frames can follow hours later, and all at once.
 
 import { ConnectionError, ERROR } from './protocol.ts';
 
-/** The credit of a new or idle connection. It allows 1,000 rapid resets. */
+/** The credit of a new or idle connection. */
 const CREDIT = 2000;
+/** Enough to end the most streams that a connection can have, and too little for a long flood. */
+const CREDIT_MAX = 100_000;
 
 const COSTS = {
   /** A frame that carries no part of a request. */
   overhead: 1,
-  /** The client resets a stream right after it has opened it, or makes us reset one. */
-  rapidReset: 4,
+  /** The client makes us reset a stream. This costs more than a call can earn without a message. */
+  streamError: 16,
   /** A frame of a response that a tiny window has cut short. */
   tinyFrame: 8,
 } as const;
 
 const REWARDS = {
-  request: 2,
+  /** Covers a client's last frames on a stream that has just closed. */
+  request: 4,
   /** Each other frame of a response. */
   response: 4,
 } as const;
@@ -34,12 +38,12 @@ export class FloodGuard {
   }
 
   earn(event: keyof typeof REWARDS): void {
-    this.#credit += REWARDS[event];
+    this.#credit = Math.min(this.#credit + REWARDS[event], CREDIT_MAX);
   }
 
-  /** Moves the credit halfway to `CREDIT` on each tick, so a client cannot save up for a flood. */
-  decay(): void {
-    this.#credit = (this.#credit + CREDIT) / 2;
+  /** Moves a low credit halfway back to `CREDIT`. Call it on each tick. */
+  refill(): void {
+    if (this.#credit < CREDIT) this.#credit = (this.#credit + CREDIT) / 2;
   }
 }
 

@@ -59,6 +59,13 @@ export class FrameReader {
     this.#onFrame = onFrame;
   }
 
+  /** The stream of a HEADERS frame whose payload is incomplete. */
+  get headersStreamId(): number | undefined {
+    const partial = this.#partial;
+    const isHeaders = partial.length >= FRAME_HEADER_BYTES && partial.peek(3, 1) === FRAME.headers;
+    return isHeaders ? partial.peek(5, 4) : undefined;
+  }
+
   /** Throws a ConnectionError. */
   push(chunk: Buffer): void {
     let at = this.#prefaceBytes < PREFACE.length ? this.#readPreface(chunk) : 0;

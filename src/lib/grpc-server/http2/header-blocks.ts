@@ -17,6 +17,11 @@ export class HeaderBlocks {
   /** The HEADERS frame of an incomplete block. */
   #first: Pick<Frame, 'streamId' | 'flags'> | undefined;
 
+  /** The stream of an incomplete block. */
+  get streamId(): number | undefined {
+    return this.#first?.streamId;
+  }
+
   /** Call it for every frame, because nothing may interrupt a block. */
   checkOrder({ type, streamId }: Frame): void {
     const isExpected =

@@ -1,48 +1,41 @@
-// Pings the client, and expects each ping back in time. That detects more than a dead host: a
-// client cannot respond while it reads nothing, or is in the middle of a frame or a header block.
+// Ends a connection that has been idle for hours and ignores a ping, or whose headers never end.
+// Any input and any sent response is a sign of life, because a ping waits behind the data of a slow
+// link. The listener's TCP keepalive detects a dead host.
 
 import { type Clock, every, type Timer } from '../../kernel/clock.ts';
 
 export interface KeepaliveOptions {
   readonly clock: Clock;
-  sendPing(payload: Buffer): void;
+  sendPing(): void;
+  /** The id of the stream whose headers are incomplete, or 0 before the first SETTINGS frame. */
+  awaitedHeaders(): number | undefined;
   onTick(): void;
   onTimeout(): void;
 }
 
-/** A ping follows two ticks, and times out after two more. A stalled event loop is one tick. */
+/** Time is counted in ticks, so a stall of this process is one tick however long it lasts. */
 export const TICK_MS = 2500;
-const PING_TICKS = 2;
-const TIMEOUT_TICKS = 4;
+/** The defaults of etcd's `--grpc-keepalive-interval` and `--grpc-keepalive-timeout`. */
+const IDLE_MS = 2 * 3_600_000;
+const PING_TIMEOUT_MS = 20_000;
+/** Incomplete headers hold memory that no budget counts. */
+const HEADERS_TIMEOUT_MS = 60_000;
 
 export class Keepalive {
   readonly #options: KeepaliveOptions;
   readonly #timer: Timer;
-  /** The ticks since the last acknowledgement. */
-  #ticks = 0;
-  #pending: { readonly payload: Buffer; readonly onAck: (() => void) | undefined } | undefined;
+  #hasProgress = true;
+  #idleMs = 0;
+  #awaitedId: number | undefined;
+  #awaitedMs = 0;
 
   constructor(options: KeepaliveOptions) {
     this.#options = options;
     this.#timer = every(options.clock, TICK_MS, () => this.#tick());
   }
 
-  /** Replaces the pending ping. `onAck` runs once the client has read all earlier frames. */
-  ping(onAck?: () => void): void {
-    // The payload is the exact time, so a client cannot acknowledge a ping without reading it.
-    const payload = Buffer.alloc(8);
-    payload.writeDoubleBE(this.#options.clock.now());
-    this.#pending = { payload, onAck };
-    this.#ticks = PING_TICKS;
-    this.#options.sendPing(payload);
-  }
-
-  onAck(payload: Buffer): void {
-    const pending = this.#pending;
-    if (pending?.payload.equals(payload) !== true) return;
-    this.#pending = undefined;
-    this.#ticks = 0;
-    pending.onAck?.();
+  noteProgress(): void {
+    this.#hasProgress = true;
   }
 
   stop(): void {
@@ -50,9 +43,15 @@ export class Keepalive {
   }
 
   #tick(): void {
-    this.#options.onTick();
-    this.#ticks += 1;
-    if (this.#ticks >= TIMEOUT_TICKS) this.#options.onTimeout();
-    else if (this.#ticks === PING_TICKS && this.#pending === undefined) this.ping();
+    const { sendPing, awaitedHeaders, onTick, onTimeout } = this.#options;
+    onTick();
+    this.#idleMs = this.#hasProgress ? 0 : this.#idleMs + TICK_MS;
+    this.#hasProgress = false;
+    const id = awaitedHeaders();
+    this.#awaitedMs = id !== undefined && id === this.#awaitedId ? this.#awaitedMs + TICK_MS : 0;
+    this.#awaitedId = id;
+    if (this.#idleMs === IDLE_MS) sendPing();
+    if (this.#idleMs > IDLE_MS + PING_TIMEOUT_MS || this.#awaitedMs >= HEADERS_TIMEOUT_MS)
+      onTimeout();
   }
 }

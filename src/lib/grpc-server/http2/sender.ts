@@ -15,6 +15,8 @@ export interface SenderOptions {
   readonly guard: FloodGuard;
   /** The last frame of the stream was passed to the socket. */
   onComplete(streamId: number): void;
+  /** The socket has taken frames of responses. */
+  onProgress(): void;
 }
 
 /** Once a socket write has this size, no more DATA frames are added to it. */
@@ -114,6 +116,7 @@ export class Sender {
   /** After an error, the socket's close event ends the streams. */
   readonly #onWritten = (error?: Error | null): void => {
     if (this.#state === 'closed' || error) return;
+    if (this.#written.length > 0) this.#options.onProgress();
     for (const { owner } of this.#written.splice(0)) owner.onWritten();
     if (this.#state !== 'writing') return;
     this.#state = 'idle';

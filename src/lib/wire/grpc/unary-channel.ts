@@ -3,7 +3,7 @@
 import type { SecureContext } from 'node:tls';
 import { Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { view } from '../../kernel/bytes.ts';
-import type { Clock } from '../../kernel/clock.ts';
+import { afterSilence, type Clock } from '../../kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../kernel/errors.ts';
 import type { MessageCodec } from '../protobuf/message-codec.ts';
 import { openSecureClient } from './grpc-streams.ts';
@@ -115,7 +115,7 @@ export class UnaryChannel {
     });
     const responses: AsyncIterator<Response> = call[Symbol.asyncIterator]();
     const next = async (): Promise<Response> => {
-      const timer = this.#clock.after(timeoutMs, () => {
+      const timer = afterSilence(this.#clock, timeoutMs, () => {
         failure ??= new MatrixError('TIMEOUT', 'Deadline exceeded');
         call.cancel();
       });

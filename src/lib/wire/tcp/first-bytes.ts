@@ -2,7 +2,7 @@
 // otherwise HTTP/1 (ADR 0023). The bytes that were read are pushed back onto the socket.
 
 import type { Socket } from 'node:net';
-import type { Clock } from '../../kernel/clock.ts';
+import { afterSilence, type Clock } from '../../kernel/clock.ts';
 
 /** `none`: the connection closed before the protocol could be detected. */
 export type Protocol = 'frames' | 'http2' | 'http1' | 'none';
@@ -69,7 +69,7 @@ export function detectProtocol(
   };
   // The close event that follows an error is sufficient.
   const ignore = (): void => {};
-  const timer = clock.after(idleTimeoutMs, () => finish('http1'));
+  const timer = afterSilence(clock, idleTimeoutMs, () => finish('http1'));
   socket.on('readable', onReadable).on('end', giveUp).on('close', giveUp).on('error', ignore);
 }
 

@@ -35,6 +35,8 @@ export interface FrameSocketEvents {
 
 const BEAT_MS = 2500;
 const MISSED_BEATS_MAX = 4;
+/** A client may be paused for as long as on a gRPC connection. */
+const CLIENT_MISSED_BEATS_MAX = (2 * 3_600_000 + 30_000) / BEAT_MS;
 /** A frame that takes longer than this to arrive is reported, at this interval. */
 const PROGRESS_MS = 250;
 const BEAT = smallFrame(FRAME_KINDS.beat, EMPTY);
@@ -56,6 +58,7 @@ export class FrameSocket {
   /** When the incomplete frame began to arrive, or was last reported. */
   #arrivingSince: number | undefined;
   #missedBeats = 0;
+  #missedBeatsMax = MISSED_BEATS_MAX;
   #hasWritten = false;
   #isPaused = false;
   /** True once further input is ignored. */
@@ -97,6 +100,11 @@ export class FrameSocket {
     const accepted = parts.map((part) => this.#socket.write(part));
     this.#socket.uncork();
     return accepted.at(-1) ?? true;
+  }
+
+  /** For a client's connection. If its host is dead, TCP gives up on our keepalives earlier. */
+  toleratePauses(): void {
+    this.#missedBeatsMax = CLIENT_MISSED_BEATS_MAX;
   }
 
   pause(): void {
@@ -177,7 +185,7 @@ export class FrameSocket {
   #tick(): void {
     // A paused socket cannot receive keepalives.
     if (!this.#socket.isPaused()) this.#missedBeats += 1;
-    if (this.#missedBeats >= MISSED_BEATS_MAX) {
+    if (this.#missedBeats >= this.#missedBeatsMax) {
       this.#reason = 'Connection timed out: no keepalive received';
       this.destroy();
       return;

@@ -91,6 +91,7 @@ export class TcpLink<Sent, Received> implements ClientLink<Sent>, FrameSocketEve
   }
 
   markAuthorized(): void {
+    this.#frames.toleratePauses();
     this.#options.onAuthorized?.(this.socket);
   }
 

@@ -185,6 +185,20 @@ describe('a stream of frames', () => {
 });
 
 describe('dialTcp()', () => {
+  test('does not fall back to gRPC if the preface arrives during its own stall', async () => {
+    const clock = new ManualClock();
+    const heard = listener();
+    const address = await serve((socket) => {
+      socket.once('data', () => {
+        socket.write(Buffer.concat([FRAMES_PREFACE, smallFrame(end, EMPTY)]));
+        clock.advance(5 * SILENCE_MS);
+      });
+    });
+    const link = dial(address, heard, { clock });
+    await heard.hear(1);
+    link.destroy(OVER);
+  });
+
   const answers: Readonly<Record<string, (socket: Socket, clock: ManualClock) => unknown>> = {
     'speaks HTTP/2': (socket) => socket.write(Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0])),
     'speaks HTTP/1': (socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'),
@@ -240,6 +254,30 @@ describe('dialTcp()', () => {
 });
 
 describe('acceptTcp()', () => {
+  test('outlasts its own stall, and then two hours of an authorized client that is paused', async () => {
+    const clock = new ManualClock();
+    const accepted = Promise.withResolvers<Socket>();
+    const heard = listener();
+    const stream = served({ ...STREAM, onAuthorized: accepted.resolve }, (link) => {
+      link.markAuthorized?.();
+      return heard;
+    });
+    const address = await serve((socket) => {
+      socket.once('readable', () => acceptTcp(socket, { clock, streams: new Map([stream]) }));
+    });
+    const client = connectTo(address);
+    after(() => client.destroy());
+    client.write(FRAMES_PREFACE);
+    await once(client, 'data');
+    client.write(smallFrame(open, utf8(STREAM.path)));
+    clock.advance(12_000);
+    const socket = await Promise.race([accepted.promise, once(client, 'close').then(() => client)]);
+    for (let ms = 0; ms < 7_220_000; ms += BEAT_MS) clock.advance(BEAT_MS);
+    assert.equal(socket.destroyed, false);
+    for (let beat = 1; beat <= 4; beat += 1) clock.advance(BEAT_MS);
+    assert.equal((await heard.closed)?.text, 'Connection timed out: no keepalive received');
+  });
+
   const openings: Readonly<Record<string, Uint8Array>> = {
     'asks for no stream': FRAMES_PREFACE,
     'asks for half a stream': Buffer.concat([

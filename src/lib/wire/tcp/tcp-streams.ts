@@ -6,7 +6,7 @@
 
 import type { Socket } from 'node:net';
 import { utf8 } from '../../kernel/bytes.ts';
-import type { Clock } from '../../kernel/clock.ts';
+import { afterSilence, type Clock } from '../../kernel/clock.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import { parseHostPort } from '../../kernel/quantity.ts';
 import type { MessageCodec } from '../protobuf/message-codec.ts';
@@ -121,7 +121,7 @@ export function acceptTcp(
   socket.read(FRAMES_PREFACE.length);
   socket.write(FRAMES_PREFACE);
   const frames = new FrameSocket(socket, clock);
-  const timer = clock.after(OPENING_MS, () => frames.destroy());
+  const timer = afterSilence(clock, OPENING_MS, () => frames.destroy());
   frames.listen({
     frameBytesMax: OPENING_BYTES_MAX,
     onFrame: ({ kind, body }) => {

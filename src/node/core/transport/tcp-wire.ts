@@ -25,6 +25,7 @@ import type { AnonymousConnections } from '../../../lib/wire/tcp/anonymous-conne
 import type { Connector } from '../../../lib/wire/tcp/connector.ts';
 import { detectProtocol, type Protocol } from '../../../lib/wire/tcp/first-bytes.ts';
 import type { FrameSocket } from '../../../lib/wire/tcp/frame-socket.ts';
+import { enableTcpKeepalive } from '../../../lib/wire/tcp/tcp-keepalive.ts';
 import {
   acceptTcp,
   dialTcp,
@@ -151,6 +152,7 @@ export class TcpWire implements Wire {
   }
 
   #take(socket: Socket): void {
+    enableTcpKeepalive(socket);
     this.#undecided.add(socket);
     const detect = this.#security?.detectOnPeerPort ?? detectProtocol;
     detect(socket, {

@@ -4,7 +4,7 @@
 
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
-import { type Clock, every, formatHttpDate, type Timer } from '../../../lib/kernel/clock.ts';
+import { afterSilence, type Clock, formatHttpDate, type Timer } from '../../../lib/kernel/clock.ts';
 import type { Account } from '../admission.ts';
 import type { Route } from '../routes/route.ts';
 import type { RouteMatcher } from '../routes/route-matcher.ts';
@@ -35,7 +35,7 @@ export class FastPath implements FastPathHost, ClosesIdle {
   readonly #connections = new Set<FastPathConnection>();
   /** Includes the sockets that were handed to Node's server. */
   readonly #sockets = new Set<Socket>();
-  readonly #watch: Timer;
+  #watch: Timer;
   #isClosing = false;
   #second = 0;
   #date = '';
@@ -49,7 +49,7 @@ export class FastPath implements FastPathHost, ClosesIdle {
     this.#matcherOf = matcherOf;
     this.#listeners = server.listeners('connection');
     server.removeAllListeners('connection').on('connection', (socket) => this.#take(socket));
-    this.#watch = every(clock, WATCH_INTERVAL_MS, () => this.#checkIdle());
+    this.#watch = this.#checkLater();
   }
 
   get isClosing(): boolean {
@@ -117,6 +117,13 @@ export class FastPath implements FastPathHost, ClosesIdle {
     socket.once('close', () => {
       this.#connections.delete(connection);
       this.#sockets.delete(socket);
+    });
+  }
+
+  #checkLater(): Timer {
+    return afterSilence(this.clock, WATCH_INTERVAL_MS, () => {
+      this.#watch = this.#checkLater();
+      this.#checkIdle();
     });
   }
 

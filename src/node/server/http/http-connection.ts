@@ -35,7 +35,7 @@ export const PROBE_INTERVAL_MS = 1_000;
  */
 export const HALF_OPEN_PROBE = 'HTTP/1.1 100 Continue\r\n\r\n';
 
-/** A client that is idle for this long after its last response is not going to read it. */
+/** Once the kernel has the last response, a client that is idle for this long is left to it. */
 const LINGER_IDLE_MS = 5_000;
 /** This many rounds of `LINGER_IDLE_MS` equal the request timeout of 60 s. */
 const LINGER_ROUNDS_MAX = 12;
@@ -61,6 +61,13 @@ export function manageConnections(server: Server, clock: Clock, serve: Serve): C
     // A server may ignore an unknown expectation (RFC 9110, 10.1.1). Node would reject it without
     // an error body.
     .on('checkExpectation', take)
+    // Node would close an idle connection before it reads a request that arrived during a stall.
+    .on('timeout', (socket: Socket) => {
+      const { bytesRead } = socket;
+      clock.soon(() => {
+        if (socket.bytesRead === bytesRead) socket.destroy();
+      });
+    })
     .on('clientError', (error: NodeJS.ErrnoException, socket) => {
       // The server listens on TCP only, so the stream is always a socket.
       connections.get(socket as Socket)?.parserFailed(error.code ?? '');
@@ -218,7 +225,8 @@ export function endInStages(
   let rounds = 0;
   const timer = every(clock, LINGER_IDLE_MS, () => {
     rounds += 1;
-    if (bytes === bytesBefore || rounds === LINGER_ROUNDS_MAX) socket.destroy();
+    const isIdle = bytes === bytesBefore && socket.writableLength === 0;
+    if (isIdle || rounds === LINGER_ROUNDS_MAX) socket.destroy();
     bytesBefore = bytes;
   });
   socket.once('close', () => timer.cancel());

@@ -14,6 +14,9 @@ export interface StreamExchange extends Exchange {
   readonly allocation: Allocation;
 }
 
+/** The time for a slow client to make room for the last chunk of a response that has succeeded. */
+const COMPLETION_MS = 60_000;
+
 /** Resolves when the last piece has been written, or the client has disconnected. */
 export async function sendStream(
   { request: { socket }, response, account, allocation }: StreamExchange,
@@ -37,7 +40,7 @@ export async function sendStream(
   writeHead(status);
   response.end(last);
   whenFirst(response, () => {
-    const timer = clock.after(LAST_READ_MS, () => socket.destroy());
+    const timer = clock.after(last === '' ? COMPLETION_MS : LAST_READ_MS, () => socket.destroy());
     socket.once('close', () => timer.cancel());
   });
 }

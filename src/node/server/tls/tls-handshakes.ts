@@ -3,7 +3,7 @@
 
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import type { Clock } from '../../../lib/kernel/clock.ts';
+import { afterSilence, type Clock } from '../../../lib/kernel/clock.ts';
 import type { Credentials } from '../../../lib/tls/credentials.ts';
 import type { TlsFailure, TlsFailures } from './tls-failures.ts';
 
@@ -79,7 +79,7 @@ export class TlsHandshakes {
       finish();
     };
     // Node's own timeout restarts with every byte.
-    const timer = clock.after(HANDSHAKE_TIMEOUT_MS, () =>
+    const timer = afterSilence(clock, HANDSHAKE_TIMEOUT_MS, () =>
       abort({ reason: 'timeout', text: 'The client did not complete the handshake in time' }),
     );
     plain.once('close', onClose);

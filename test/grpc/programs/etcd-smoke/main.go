@@ -14,7 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// The server closes a connection after 10 s unless its ping has returned.
+// Several ticks of the server's keepalive.
 const idleTime = 11 * time.Second
 
 var ctx = context.Background()

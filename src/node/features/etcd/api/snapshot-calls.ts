@@ -2,7 +2,7 @@
 // revision from the leader as fast as the client takes them, and writes etcd's file from them.
 
 import { EtcdSnapshotWriter } from '../../../../lib/etcd-snapshot/snapshot-writer.ts';
-import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { afterSilence, type Clock } from '../../../../lib/kernel/clock.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import {
   RangeRequest_SortOrder,
@@ -127,7 +127,8 @@ async function untilReady({ clock, call, sink }: Stream): Promise<void> {
   if (ready !== undefined) {
     await new Promise<void>((resolve, reject) => {
       const text = 'The client has not read the snapshot for a minute';
-      const timer = clock.after(STALL_MS_MAX, () => reject(new EtcdError(CODE.unavailable, text)));
+      const giveUp = (): void => reject(new EtcdError(CODE.unavailable, text));
+      const timer = afterSilence(clock, STALL_MS_MAX, giveUp);
       void ready.then(() => timer.cancel()).then(resolve);
     });
   }
