@@ -337,7 +337,7 @@ export class EtcdClient implements Server, Disposable {
     if (code === 'PERMISSION_DENIED' || isLoggedOut(error) || WRONG_LOGIN.test(text))
       return new CliError('denied', message, 'ETCD_DENIED');
     // gRPC has one code for this and for a message that is too large.
-    const isBusy = text.endsWith('too many requests');
+    const isBusy = text.includes('etcdserver: too many requests');
     // Report `not-applied`: the command knows whether the copy has begun, and corrects that.
     return new MatrixError(isBusy ? 'OVERLOADED' : code, message, {
       cause: error,

@@ -37,10 +37,10 @@ export function tokenIdentity(token: string, keyspace: string, logins: Logins): 
     login = loginOfToken(token, keyspace, auth);
     return login === undefined ? 'invalidToken' : permitOf(login.user, auth);
   });
-  const extend = (): boolean => login !== undefined && logins.use(login);
+  const extend = (): boolean => login !== undefined && logins.use(login, 'stream');
   const permitIn = (auth: AuthState): Permit | Denial => {
     const permit = verify(auth);
-    return extend() ? permit : 'invalidToken';
+    return login !== undefined && logins.use(login) ? permit : 'invalidToken';
   };
   const validityIn = (auth: AuthState): Validity | undefined =>
     typeof permitIn(auth) === 'string' ? undefined : ALWAYS;

@@ -24,7 +24,7 @@ export type Denial = Extract<Failure, 'userEmpty' | 'invalidToken' | 'permission
 /** What a client has presented to one keyspace: a token, a certificate or nothing. */
 export interface Identity {
   permitIn(auth: AuthState): Permit | Denial;
-  /** Keeps a login from expiring, as `permitIn` does too. Only a token has it. */
+  /** Keeps the login of an open stream from expiring. Only a token has it. */
   readonly extend?: (() => void) | undefined;
 }
 

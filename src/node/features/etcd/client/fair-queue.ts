@@ -16,6 +16,8 @@ export interface FairQueueOptions {
   readonly capacity: number;
   /** The most that a keyspace may hold while others call too. */
   readonly contendedMax?: number;
+  /** The calls that may wait, in addition to a reserve for other keyspaces. */
+  readonly waitingMax?: number;
 }
 
 export interface KeyspaceQueuedCall extends QueuedCall {
@@ -32,7 +34,7 @@ const WAITING_MAX = 16_384;
 export class FairQueue {
   readonly #options: FairQueueOptions;
   readonly #tenants = new Map<string, DeadlineQueue>();
-  readonly #waiting = new SharedLimit(WAITING_MAX);
+  readonly #waiting: SharedLimit;
   readonly #timers: SharedTimers;
   #running = 0;
   #runningWeight = 0;
@@ -41,6 +43,7 @@ export class FairQueue {
 
   constructor(options: FairQueueOptions) {
     this.#options = options;
+    this.#waiting = new SharedLimit(options.waitingMax ?? WAITING_MAX);
     this.#timers = new SharedTimers(options.clock);
   }
 

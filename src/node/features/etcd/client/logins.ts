@@ -21,7 +21,10 @@ export interface LoginsOptions {
 
 /** etcd's default `--auth-token-ttl`. */
 export const LOGIN_TTL_MS = 300_000;
-/** For each keyspace. A further login is not extended, so it displaces none that is in use. */
+/**
+ * For each keyspace. A further login displaces none that is in use, and only an open stream extends
+ * it. The limit on watchers bounds those.
+ */
 const LOGINS_MAX = 10_000;
 
 export class Logins {
@@ -42,14 +45,15 @@ export class Logins {
   }
 
   /** Extends the login, or returns false if it has expired. */
-  use(login: Login): boolean {
+  use(login: Login, by: 'call' | 'stream' = 'call'): boolean {
     const now = this.#options.clock.now();
     if (now - this.#sweptAt >= LOGIN_TTL_MS) this.#sweep(now);
     const known = this.#usedAt.get(login.keyspace);
     const usedAt = known?.get(login.id);
     if ((usedAt === undefined || now - usedAt >= LOGIN_TTL_MS) && !this.#isNew(login)) return false;
     if (known === undefined) this.#usedAt.set(login.keyspace, new Map([[login.id, now]]));
-    else if (usedAt !== undefined || known.size < LOGINS_MAX) known.set(login.id, now);
+    else if (usedAt !== undefined || by === 'stream' || known.size < LOGINS_MAX)
+      known.set(login.id, now);
     return true;
   }
 

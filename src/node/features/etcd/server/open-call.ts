@@ -211,14 +211,13 @@ export class CallOpener {
     const { logins } = this.#options.auth;
     const ofToken =
       tenants || token === undefined ? undefined : tokenIdentity(token, keyspace, logins);
-    const hasLeader = headers['hasleader'] ?? headers['grpc-metadata-hasleader'];
     return {
       keyspace,
       rival,
       origin: `${scheme}://${host !== undefined && AUTHORITY.test(host) ? host : address}`,
       // If the credentials select the keyspace, they act as the header: other nodes get them too.
       keyspaceHeader: isAddressed ? undefined : keyspace,
-      requiresLeader: hasLeader === 'true',
+      requiresLeader: requiresLeader(headers),
       authorize: () => authorizeKeyspace(credential, keyspace),
       authorizeRival: isImplicit && rival ? () => authorizeKeyspace(credential, rival) : undefined,
       identity:
@@ -250,6 +249,10 @@ export class CallOpener {
     }
     return connection;
   }
+}
+
+export function requiresLeader(headers: Headers): boolean {
+  return (headers['hasleader'] ?? headers['grpc-metadata-hasleader']) === 'true';
 }
 
 function select(names: Names): Selection {
