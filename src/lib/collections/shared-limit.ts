@@ -25,9 +25,13 @@ export class SharedLimit {
     return this.#total;
   }
 
+  heldBy(tenant: string): number {
+    return this.#byTenant.get(tenant) ?? 0;
+  }
+
   /** How much more the tenant may take. It can be negative. */
   freeFor(tenant: string): number {
-    const held = this.#byTenant.get(tenant) ?? 0;
+    const held = this.heldBy(tenant);
     const reserve = this.#maxWithReserve - (this.#total - this.#excess);
     return Math.max(this.max - this.#total, Math.min(this.max, reserve) - held);
   }
@@ -41,7 +45,7 @@ export class SharedLimit {
 
   /** Counts an amount even if it does not fit. */
   add(tenant: string, amount: number): void {
-    const before = this.#byTenant.get(tenant) ?? 0;
+    const before = this.heldBy(tenant);
     const held = before + amount;
     // A sole tenant keeps its entry, so that each of its requests need not recreate it.
     if (held === 0 && this.#byTenant.size > 1) this.#byTenant.delete(tenant);

@@ -10,6 +10,11 @@ export interface WaitLimit {
 /** The memory for the result of one read, whose size is unknown until it has been read. */
 export interface ReadBudget {
   /**
+   * Set if other tenants had exhausted the memory when the attempt began. A result that can be sent
+   * in parts should then keep to this size, because its client may be as slow as theirs.
+   */
+  readonly pieceBytes?: number | undefined;
+  /**
    * Calls `read` when its result is likely to fit, and again after `check` or `claim` has thrown.
    * Rejects with OVERLOADED if no memory becomes available in time.
    */

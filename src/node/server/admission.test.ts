@@ -5,6 +5,7 @@ import { must } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { type Account, Admission } from './admission.ts';
+import { Reservation } from './budget/reservation.ts';
 import { assertLimits, DEFAULT_SERVER_LIMITS, serverLimits } from './limits.ts';
 import { ManualClock } from './testing/memory-services.ts';
 
@@ -278,4 +279,44 @@ test('the watchers of all tenants together leave connections free', () => {
   assert.equal(leak(''), 15_000);
   for (const tenant of 'abcdefgh') assert.ok(leak(tenant) > 0);
   assert.ok(admission.watchers < DEFAULT_SERVER_LIMITS.connectionsMax);
+});
+
+test('tenants that do not read delay no other, until they hold four times the budget', async () => {
+  const { admission } = budget();
+  const accounts = Array.from({ length: 60 }, (_, at) => admission.openClient(() => {}, `${at}`));
+  const served: string[] = [];
+  for (const account of accounts) void get(account, MIB).then((result) => served.push(result));
+  await setImmediate();
+  assert.deepEqual([served.length, admission.responseBytes], [40, 40 * MIB]);
+  accounts[0]?.sent(MIB);
+  await setImmediate();
+  assert.deepEqual([served.length, admission.responseBytes], [41, 40 * MIB]);
+});
+
+test('paused clients of several tenants stay connected until a read waits for memory', async () => {
+  const { admission, clock } = budget();
+  let closed = 0;
+  const open = (tenant: number): Account =>
+    admission.openClient(() => {
+      closed += 1;
+    }, `${tenant}`);
+  for (let tenant = 0; tenant < 12; tenant += 1) await get(open(tenant), MIB);
+  advanceSeconds(clock, 60);
+  assert.equal(closed, 0);
+  const waiting = get(open(0), MIB);
+  await setImmediate();
+  advanceSeconds(clock, 1);
+  assert.deepEqual([closed, await waiting], [12, 'ok']);
+});
+
+test('thousands of tenants that do not read get ever smaller pieces, and none waits', async () => {
+  const { admission, clock } = budget();
+  for (let tenant = 0; tenant < 3000; tenant += 1) {
+    const account = admission.openClient(() => {}, `${tenant}`);
+    const reads = new Reservation(account);
+    const read = async (): Promise<void> => reads.claim(reads.pieceBytes ?? 4 * MIB);
+    const done = reads.run(read, { deadline: clock.now() + 10_000 });
+    assert.equal(await Promise.race([done, setImmediate('waiting')]), undefined);
+    if (tenant === 100) assert.ok(admission.responseBytes < 20 * MIB);
+  }
 });

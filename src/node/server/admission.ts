@@ -4,7 +4,7 @@
 //   rejected at once, so a flood costs errors and not memory (lesson 18).
 // - A response counts until it has left the socket. A read waits for memory (`budget/`). A write
 //   never does, and its response is never dropped.
-// - While the budget is exhausted, connections that hold memory without progress are closed.
+// - While the budget is exhausted and needed, connections that make no progress are closed.
 // - A watcher has a slot of its own kind, so that idle watchers cannot lock out requests.
 // - Callers without permissions have a small budget of their own, and cannot lock out users.
 // - Each keyspace is a tenant, and so is each user of native keys. Without `--auth`, all native
@@ -287,9 +287,12 @@ export class Admission {
   #sample(): void {
     this.#sampler = undefined;
     const isExhausted = this.#wasExhausted || this.#responses.isExhausted;
+    const stalled = [...this.#accounts].filter(
+      (account) =>
+        account.sample() && (this.#wasExhausted || this.#responses.needsBack(account.share)),
+    );
     this.#wasExhausted = false;
-    const stalled = [...this.#accounts].filter((account) => account.sample());
-    if (isExhausted && stalled.length > 0) {
+    if (stalled.length > 0) {
       const text = 'Closing stalled connections because the memory budget is exhausted';
       this.#observer.log.warn({ connections: stalled.length }, text);
       this.#observer.metrics.count('matrixkv_admission_disconnects_total', stalled.length);

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict';
 import type { KeyspaceService } from '../../../src/lib/api/keyspace/keyspace-service.ts';
+import type { ReadBudget } from '../../../src/lib/kernel/budget.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import type { KeyValue } from '../../../src/lib/wire/gen/etcd/mvcc_pb.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
@@ -34,6 +35,7 @@ export interface Target {
   /** Undefined for a user of the cluster. The default is that of a node without `--auth`. */
   readonly identity?: EtcdCall['identity'];
   readonly signal?: AbortSignal;
+  readonly budget?: ReadBudget;
   /** Paces the pages of a large unary response. */
   readonly ready?: () => Promise<void> | undefined;
 }
@@ -71,7 +73,11 @@ export async function startKeyspaces(...options: Parameters<typeof startFeatures
     };
     return {
       method,
-      call: { ...call, deadline: clock.now() + (target.timeoutMs ?? 30_000) },
+      call: {
+        ...call,
+        deadline: clock.now() + (target.timeoutMs ?? 30_000),
+        budget: target.budget,
+      },
       abort,
       clock,
     };

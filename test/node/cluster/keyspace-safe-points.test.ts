@@ -6,6 +6,7 @@ import type {
   KeyspaceCursor,
   KeyspacePage,
 } from '../../../src/lib/api/keyspace/keyspace-service.ts';
+import type { ReadBudget } from '../../../src/lib/kernel/budget.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceRangePage } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
@@ -79,6 +80,27 @@ test('a large transaction of short lists is kept until its last list is read', a
   );
   assert.deepEqual(lists, [1, 1, 1, 1, 1, 1, 1]);
   await assertTrimmed();
+});
+
+test('a small list that is sent in pieces is kept, although a follower could read it', async () => {
+  const budget: ReadBudget = {
+    pieceBytes: 16_384,
+    run: (read) => read(),
+    check: () => {},
+    claim: () => {},
+    unreserve: () => {},
+  };
+  for (const node of ['n1', 'n2', 'n3']) {
+    await fill([]);
+    for (const key of KEYS) await put(key, new Uint8Array(10_000));
+    const { promise: resumed, resolve: resume } = Promise.withResolvers<void>();
+    const list = begin(range, ALL, { node, budget, ready: () => resumed });
+    await cluster.run(500);
+    await compactAll();
+    resume();
+    assert.equal((await cluster.settle(list)).kvs.length, KEYS.length);
+    await assertTrimmed();
+  }
 });
 
 for (const page of ['first', 'last'])

@@ -35,6 +35,11 @@ export const PAGE_KEYS = 1000;
 export const FRAGMENT_BYTES_MAX = 1.5 * MIB;
 /** The largest response that is held whole (about 8 MiB as JSON). A larger one is sent in pages. */
 export const HELD_BYTES_MAX = 6 * MIB;
+
+/** The size at which a page ends. `wanted` is 0 or absent unless a node is short of memory. */
+export function pageBytesOf(wanted: number | undefined): number {
+  return Math.min(wanted || PAGE_BYTES, PAGE_BYTES);
+}
 /** etcd's limit for a gRPC message. */
 export const RESPONSE_BYTES_MAX = 2 ** 31 - 1;
 /** The memory of a key in a response, in addition to its key and value. */

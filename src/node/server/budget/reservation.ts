@@ -29,6 +29,7 @@ export class Reservation implements ReadBudget {
   readonly #host: ReservationHost;
   /** The maximum number of response bytes per byte of the result. */
   expansion = 1;
+  pieceBytes: number | undefined;
   /** Bytes taken from the share. */
   #held = 0;
   /** Bytes that the current attempt has claimed. */
@@ -71,6 +72,7 @@ export class Reservation implements ReadBudget {
     else share.reads += 1;
     this.#hasStarted = true;
     this.#grantsWhileWaiting = 0;
+    this.pieceBytes = share.pieceBytes;
     const bytes = this.#expected();
     const isNext = share.waiters === 0 || share.isGuaranteed(bytes);
     if (!isNext || !this.#fits(bytes)) return this.#runLater(read, limit);
@@ -122,6 +124,7 @@ export class Reservation implements ReadBudget {
       this.#giveBack();
       if (this.#turn !== undefined) throw NOT_YET;
       await this.#reserve(limit);
+      this.pieceBytes = this.#host.share.pieceBytes;
       try {
         return await read();
       } catch (error) {
@@ -172,7 +175,9 @@ export class Reservation implements ReadBudget {
   #fits(bytes: number): boolean {
     const { share } = this.#host;
     if (this.#isReleased) return false;
-    return this.#turn === undefined ? share.fits(bytes) : share.isGuaranteed(bytes);
+    if (this.#turn !== undefined) return share.isGuaranteed(bytes);
+    // An attempt that began before the shortage is repeated, so that it keeps to a piece.
+    return this.pieceBytes === undefined ? share.fitsWithoutAllowance(bytes) : share.fits(bytes);
   }
 
   #hold(bytes: number): void {

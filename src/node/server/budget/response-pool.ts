@@ -2,12 +2,23 @@
 // more only while it holds less than a quarter of what is free, so a client that does not read
 // leaves most of the pool to the others. The last response may exceed the limit, so a response of
 // any size can be sent. A tenant with many connections can exhaust the pool, but not its reserve.
+//
+// Several tenants with slow clients can exhaust the reserve too, and nothing tells a slow client
+// from a fast one in advance. So each further tenant has an allowance, and sends its responses in
+// pieces that fit it. The pieces shrink as the total approaches a ceiling.
 
 import { SharedLimit } from '../../../lib/collections/shared-limit.ts';
 
 /** A connection may hold this much even when the pool is exhausted, so small reads continue. */
 const GUARANTEED_BYTES = 32 * 1024;
 const FREE_PER_HELD = 4;
+/** The ceiling, relative to the pool. Only single values that exceed a piece can reach it. */
+const CEILING_FACTOR = 4;
+/** A piece is this part of the memory below the ceiling, or of the reserve if that is more. */
+const PIECES_PER_HEADROOM = 512;
+const PIECES_PER_RESERVE = 8;
+/** The last value of a piece may exceed it, and a second piece follows before the first is sent. */
+const PIECES_PER_ALLOWANCE = 2;
 
 export interface Waiter {
   /** The number of bytes that the waiter would reserve now. */
@@ -30,6 +41,30 @@ export class ResponsePool {
 
   get isExhausted(): boolean {
     return this.bytes.total >= this.bytes.max;
+  }
+
+  /** Undefined unless the other tenants have exhausted the pool. */
+  pieceBytesFor(tenant: string): number | undefined {
+    const { bytes } = this;
+    if (!this.isExhausted || bytes.total - bytes.heldBy(tenant) < bytes.max) return undefined;
+    const ofHeadroom = this.#headroom / PIECES_PER_HEADROOM;
+    const ofReserve = bytes.freeFor(tenant) / PIECES_PER_RESERVE;
+    return Math.floor(Math.max(ofHeadroom, ofReserve, GUARANTEED_BYTES / PIECES_PER_ALLOWANCE));
+  }
+
+  hasAllowance(tenant: string): boolean {
+    const allowance = (this.pieceBytesFor(tenant) ?? 0) * PIECES_PER_ALLOWANCE;
+    return this.bytes.heldBy(tenant) < allowance && this.#headroom > 0;
+  }
+
+  /** Whether a stalled share must go. The responses of writes grow although nothing waits. */
+  needsBack({ tenant }: Share): boolean {
+    const isOver = this.bytes.heldBy(tenant) >= this.bytes.max || this.#headroom <= 0;
+    return this.isExhausted && (this.waiters.total > 0 || isOver);
+  }
+
+  get #headroom(): number {
+    return this.bytes.max * CEILING_FACTOR - this.bytes.total;
   }
 
   setStarved(share: Share, isStarved: boolean): void {
@@ -77,7 +112,15 @@ export class Share {
     return this.#bytes + bytes <= GUARANTEED_BYTES;
   }
 
+  get pieceBytes(): number | undefined {
+    return this.pool.pieceBytesFor(this.tenant);
+  }
+
   fits(bytes: number): boolean {
+    return this.fitsWithoutAllowance(bytes) || this.pool.hasAllowance(this.tenant);
+  }
+
+  fitsWithoutAllowance(bytes: number): boolean {
     if (this.isGuaranteed(bytes)) return true;
     const free = this.pool.bytes.freeFor(this.tenant);
     return free > (this.isGuaranteed(0) ? 0 : this.#bytes * FREE_PER_HELD);

@@ -218,6 +218,7 @@ export class KeyspaceAdmin implements KeyspaceService {
         isRestarted: false,
         reader: 0,
         neededRevision: 0,
+        pageBytes: 0,
       };
       const call = { case: 'range', value: query } as const;
       const { router } = this.#options;

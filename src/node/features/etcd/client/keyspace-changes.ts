@@ -82,7 +82,7 @@ export class KeyspaceChanges implements ChangeService {
   async #read(query: ChangeQuery, context: KeyspaceContext): Promise<ChangePage> {
     const { name, from, lastRevision, epoch } = query;
     const router = this.#router;
-    const value = { from, lastRevision, watch: EVERY_CHANGE, reader: 0 };
+    const value = { from, lastRevision, watch: EVERY_CHANGE, reader: 0, pageBytes: 0 };
     // The router neither queues nor authorizes reads of the history.
     const {
       header,

@@ -59,7 +59,8 @@ export class RangeCursor {
 
   async next(context: KeyspaceContext): Promise<Reply<KeyspaceRangePage>> {
     const request = this.#request;
-    const query = { request, position: this.position, ...this.#progress };
+    const pageBytes = context.budget?.pieceBytes ?? 0;
+    const query = { request, position: this.position, pageBytes, ...this.#progress };
     const reply = await this.#router.read({ case: 'range', value: query }, 'range', context);
     const { kvs, isLast } = reply.value;
     this.position ??= after(request.revision > 0 ? request.revision : reply.header.revision);
@@ -96,19 +97,23 @@ async function attemptRanges(
   const measured: Measured[] = [];
   // `oldest` is 0 for a linearizable read, which is always the only range of its response.
   const oldest = Math.min(...queries.map(({ position }) => position?.revision ?? 0));
+  let heldMax = Math.min(context.budget?.pieceBytes ?? HELD_BYTES_MAX, HELD_BYTES_MAX);
   let bytes = 0;
   for (const query of queries) {
-    const neededRevision = bytes > HELD_BYTES_MAX ? oldest : 0;
+    const neededRevision = bytes > heldMax ? oldest : 0;
     const cursor = new RangeCursor(router, query, { reader, neededRevision });
     const { header, value } = await cursor.next(
-      bytes > HELD_BYTES_MAX ? atLeader(unbudgeted(context)) : context,
+      bytes > heldMax ? atLeader(unbudgeted(context)) : context,
     );
     const { kvs, count, more, totalBytes, encodedBytes, isLast } = value;
     const fixed = { request: query.request, position: cursor.position };
     const summary = { header, more, count };
+    // Paging cannot shrink a single page, whose last value may exceed a piece.
+    if (measured.length === 0 && isLast && totalBytes <= HELD_BYTES_MAX)
+      heldMax = Math.max(heldMax, totalBytes);
     bytes += totalBytes;
     measured.push({ summary, fixed, isEmpty: kvs.length === 0, encodedBytes });
-    if (bytes > HELD_BYTES_MAX) continue;
+    if (bytes > heldMax) continue;
     held.push({ header, kvs, more, count });
     if (isLast) continue;
     // The rest is claimed at once, so that a read that must wait for memory repeats only one page.
@@ -121,7 +126,7 @@ async function attemptRanges(
       return await attemptRanges(router, { queries, reader }, atLeader(context));
     }
   }
-  if (bytes <= HELD_BYTES_MAX) return held;
+  if (bytes <= heldMax) return held;
   // The last range may be the one that made the response large, so there is no safe point yet.
   if (queries.length > 1) {
     const query = { request: NO_KEYS, position: queries[0]?.position };

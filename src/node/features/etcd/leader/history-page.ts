@@ -4,7 +4,7 @@ import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps
 import { type Event, Event_EventType } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
-import { PAGE_BYTES, PAGE_KEYS } from '../etcd-limits.ts';
+import { PAGE_KEYS, pageBytesOf } from '../etcd-limits.ts';
 import { filterOf, sizeOfEvent } from '../events.ts';
 import { type Change, liveOrNone } from '../state/keys/change.ts';
 import { after, type Position } from '../state/positions.ts';
@@ -16,24 +16,26 @@ export interface HistoryQuery {
   readonly lastRevision: number;
   /** Filters the events. If it is undefined, the page has all events, with previous values. */
   readonly watch: WatchCreateRequest | undefined;
+  readonly pageBytes?: number;
 }
 
 /** The changes that one page examines, including those that the watch does not want. */
 const VISITED_CHANGES_MAX = 50_000;
 
 export function* readHistoryPage(
-  { from, lastRevision, watch }: HistoryQuery,
+  { from, lastRevision, watch, pageBytes }: HistoryQuery,
   { revisions, flushed }: Source,
 ): Steps<Omit<KeyspaceHistoryPage, 'epoch'>> {
   const isWanted = watch && filterOf(watch);
   const read = (change: Change) => toKeyValue(change, revisions.valueOf(change, flushed));
+  const bytesMax = pageBytesOf(pageBytes);
   const events: Event[] = [];
   let [bytes, visited, earlierEvents] = [0, 0, 0];
   for (const change of revisions.changesFrom(from)) {
     const { revision, subRevision } = change;
     if (revision > lastRevision) break;
     if (subRevision === 0) earlierEvents = events.length;
-    if (bytes >= PAGE_BYTES || events.length >= PAGE_KEYS || visited >= VISITED_CHANGES_MAX) {
+    if (bytes >= bytesMax || events.length >= PAGE_KEYS || visited >= VISITED_CHANGES_MAX) {
       if (revision !== from.revision)
         return { events: events.slice(0, earlierEvents), next: after(revision - 1), compacted: 0 };
       return { events, next: { revision, subRevision }, compacted: 0 };

@@ -142,7 +142,7 @@ export class KeyspaceReads {
   *#range(leader: Leader, query: KeyspaceRange, call: Call): Steps<Result> {
     const { name, isFollowerRead, isStaleRead } = call;
     const { flushed, housekeepingOf } = this.#options;
-    const { request, position, offset, lastKey, reader, neededRevision } = query;
+    const { request, position, offset, lastKey, reader, neededRevision, pageBytes } = query;
     const { state, revisions } = leader.machine;
     if (request === undefined) throw invalid('Field request is missing');
     if (position === undefined) checkRevision(request.revision, state);
@@ -156,11 +156,12 @@ export class KeyspaceReads {
     try {
       const source = { revisions, flushed, charge };
       const isFirst = offset === 0 && !query.isRestarted;
-      const steps = readRangePage({ request, position: at, offset, lastKey, isFirst }, source);
+      const wanted = { request, position: at, offset, lastKey, isFirst, pageBytes };
+      const steps = readRangePage(wanted, source);
       const page = yield* this.#holding(leader, at, steps);
       // A response that cannot restart after a trim needs a safe point, which only the leader has.
-      const needsSafePoint =
-        page.totalBytes > HELD_BYTES_MAX || (position !== undefined && !page.isLast);
+      const mustContinue = position !== undefined || pageBytes > 0;
+      const needsSafePoint = page.totalBytes > HELD_BYTES_MAX || (mustContinue && !page.isLast);
       if (isFirst && needsSafePoint && (isFollowerRead || isStaleRead)) throw leader.notLeader();
       const needed = neededRevision || (page.isLast ? 0 : at.revision);
       if (needed > 0) housekeepingOf(leader).setSafePoint(reader, needed);
@@ -172,13 +173,13 @@ export class KeyspaceReads {
   }
 
   *#history(leader: Leader, query: KeyspaceHistory): Steps<Result> {
-    const { from, lastRevision, watch, reader } = query;
+    const { from, lastRevision, watch, reader, pageBytes } = query;
     const { state, revisions } = leader.machine;
     if (from === undefined) throw invalid('Field from is missing');
     const last = Math.min(lastRevision || state.revision, state.revision);
     const epoch = epochAt(orZeroEpoch(leader.machine.epochs), last) ?? 'forgotten';
     const source = { revisions, flushed: this.#options.flushed };
-    const steps = readHistoryPage({ from, lastRevision: last, watch }, source);
+    const steps = readHistoryPage({ from, lastRevision: last, watch, pageBytes }, source);
     try {
       const page = yield* this.#holding(leader, from, steps);
       const housekeeping = this.#options.housekeepingOf(leader);

@@ -6,17 +6,18 @@ import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import { RangeRequest_SortTarget as Target } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { encodedKeyBytes } from '../encoded-size.ts';
-import { ITEM_BYTES, PAGE_BYTES, PAGE_KEYS } from '../etcd-limits.ts';
+import { ITEM_BYTES, PAGE_KEYS, pageBytesOf } from '../etcd-limits.ts';
 import { rangeOf } from '../state/positions.ts';
 import { toKeyValue } from '../state/revisions.ts';
 import { isFiltered, type PageQuery, type RangeSource, remainingKeys } from './range-order.ts';
 
 export function* readRangePage(
-  query: PageQuery & { readonly isFirst: boolean },
+  query: PageQuery & { readonly isFirst: boolean; readonly pageBytes?: number },
   source: RangeSource,
 ): Steps<KeyspaceRangePage> {
   const { request, position, offset, isFirst } = query;
   const { revisions, flushed } = source;
+  const pageBytes = pageBytesOf(query.pageBytes);
   const { limit, keysOnly, countOnly } = request;
   // Without a limit or a filter, the first page visits all keys and counts them as it goes.
   const needsCount = isFirst && (countOnly || limit > 0 || isFiltered(request));
@@ -38,7 +39,7 @@ export function* readRangePage(
       page.more = left <= 0;
       if (page.more) return end();
       left -= 1;
-      page.isLast &&= page.totalBytes < PAGE_BYTES && kvs.length < PAGE_KEYS;
+      page.isLast &&= page.totalBytes < pageBytes && kvs.length < PAGE_KEYS;
       // The first page keeps iterating when it is full, to measure the size of the complete result.
       if (!page.isLast && !isFirst) return end();
       if (isFirst && !needsCount) page.count += 1;

@@ -55,6 +55,10 @@ export class GrpcSink implements ResponseSink<object> {
     options.writer.onProgress = () => this.#resume();
   }
 
+  get pieceBytes(): number | undefined {
+    return this.#options.account.share.pieceBytes;
+  }
+
   ready(): Promise<void> | undefined {
     if (this.#isClosed) return undefined;
     if (this.#ready !== undefined) return this.#ready.promise;

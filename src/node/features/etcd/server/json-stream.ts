@@ -97,6 +97,10 @@ export class JsonStream implements ResponseSink<object> {
     return error === undefined ? '' : this.#endWith(toEtcdError(error));
   }
 
+  get pieceBytes(): number | undefined {
+    return this.#options.body.account.share.pieceBytes;
+  }
+
   ready(): Promise<void> | undefined {
     return this.#unsentBytes < UNSENT_BYTES_MAX ? undefined : this.#sent;
   }

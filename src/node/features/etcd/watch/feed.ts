@@ -100,6 +100,7 @@ export class Feed {
         lastRevision: 0,
         watch: undefined,
         reader: 0,
+        pageBytes: 0,
       };
       const context = {
         keyspace,

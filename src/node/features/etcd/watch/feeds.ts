@@ -104,8 +104,9 @@ export class Feeds {
     return this.#reads.run(context, async () => {
       const events: Event[] = [];
       let bytes = 0;
-      for (let from: Position = { revision: firstRevision, subRevision: 0 }; ;) {
-        const call = { case: 'history', value: { from, lastRevision, watch, reader } } as const;
+      for (let from: Position = { revision: firstRevision, subRevision: 0 }; ; ) {
+        const value = { from, lastRevision, watch, reader, pageBytes: budget?.pieceBytes ?? 0 };
+        const call = { case: 'history', value } as const;
         const { value: page } = await this.#options.router.read(call, 'history', context);
         if (page.compacted > 0) return { events: [], lastRevision: 0, compacted: page.compacted };
         events.push(...page.events);
@@ -130,7 +131,8 @@ export class Feeds {
           return from.revision > revision;
         },
         next: async ({ budget, ...context }) => {
-          const value = { from, lastRevision: revision, watch, reader };
+          const pageBytes = budget?.pieceBytes ?? 0;
+          const value = { from, lastRevision: revision, watch, reader, pageBytes };
           const read = () =>
             this.#options.router.read({ case: 'history', value }, 'history', context);
           const { value: page } = await this.#reads.run(context, read);
