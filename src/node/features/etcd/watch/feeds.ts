@@ -104,7 +104,7 @@ export class Feeds {
     return this.#reads.run(context, async () => {
       const events: Event[] = [];
       let bytes = 0;
-      for (let from: Position = { revision: firstRevision, subRevision: 0 }; ; ) {
+      for (let from: Position = { revision: firstRevision, subRevision: 0 }; ;) {
         const value = { from, lastRevision, watch, reader, pageBytes: budget?.pieceBytes ?? 0 };
         const call = { case: 'history', value } as const;
         const { value: page } = await this.#options.router.read(call, 'history', context);
