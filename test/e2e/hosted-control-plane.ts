@@ -80,7 +80,7 @@ export class HostedControlPlane {
     this.#hasControllers = true;
   }
 
-  /** Starts a controller manager that is cheap, because it only holds its lease and watches Nodes. */
+  /** Starts a cheap controller manager, which only holds its lease and watches Nodes. */
   async startLeaderElection({ cpu }: { readonly cpu: string }): Promise<void> {
     await startPod(
       { ...this.#tenant, cpu },

@@ -1,5 +1,5 @@
 // Spreads a burst of jobs over iterations of the event loop, so that timers and the messages of
-// other nodes get the thread in between. It counts jobs, because much of their work is asynchronous.
+// other nodes get the thread in between. It counts jobs, as much of their work is asynchronous.
 
 import type { Clock } from './clock.ts';
 
