@@ -1,9 +1,7 @@
 #!/usr/bin/env node
-// The `mkv` command. In the repository, Node runs the TypeScript sources directly, which requires a
-// newer Node than many machines have. An older Node therefore starts the pinned version (the npm
-// package `node`, installed by `npm ci`) with the same arguments. The published package contains
-// JavaScript that runs on every Node version that package.json allows. All other files can rely on
-// a recent enough Node, and on process.execPath to start more processes.
+// The `mkv` command. This file must also run on Node 20, which starts the pinned version (the npm
+// package `node`, installed by `npm ci`) with the same arguments. All other files can rely on the
+// Node that package.json requires, and on process.execPath to start more processes.
 //
 // `mkv server` is dispatched here too, because the node needs V8 flags that take effect only when a
 // process starts.
@@ -15,7 +13,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const isRepository = existsSync(new URL('../src/cli/main.ts', import.meta.url));
-const NODE_MAJOR_MIN = isRepository ? 24 : 20;
+const NODE_MAJOR_MIN = 26;
 const argv = process.argv.slice(2);
 const isServer = argv[0] === 'server';
 /** A copy of the list in src/lib/telemetry/signals.ts, which an older Node cannot import. */
@@ -69,7 +67,7 @@ function stopWithLauncher() {
 
 /**
  * Replaces this process with the server, so that a supervisor signals the node itself. Without
- * execve (before Node 22.15, and on Windows), the server runs as a child that reads from a pipe.
+ * execve (on Windows, and in Node 20), the server runs as a child that reads from a pipe.
  * The pipe closes when this process dies, even from SIGKILL, and the node then shuts down.
  */
 function runServer(program, args) {
@@ -117,6 +115,6 @@ if (Number.parseInt(process.versions.node, 10) < NODE_MAJOR_MIN) {
   runServer(process.execPath, serverArguments(argv.slice(1)));
 } else {
   // The compile cache in the temporary directory halves the startup time of commands and nodes.
-  module.enableCompileCache?.();
+  module.enableCompileCache();
   await import(cliModule('main').href);
 }

@@ -43,7 +43,7 @@ async function bundleOperator(directory: string): Promise<Metafile> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node24',
+    target: 'node26',
     banner: { js: REQUIRE },
     external: Object.keys(manifest.dependencies),
     legalComments: 'eof',

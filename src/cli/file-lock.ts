@@ -1,19 +1,15 @@
 // A lock between processes. It uses the file lock of an empty SQLite database, which the operating
 // system releases when the process exits for any reason. A PID file would not work, because the PID
 // may have been reused, which is common in containers.
-//
-// Node has no SQLite before 22.13, so every caller gets the lock there.
 
 import { rm, stat, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync } from 'node:sqlite';
 import { ignoring } from '../lib/kernel/error-text.ts';
 
 const SQLITE_BUSY = 5;
 /** The lock is tried again only if another process released it during the attempt. */
 const TRIES_MAX = 10;
-
-type Sqlite = typeof import('node:sqlite');
 
 export interface FileLock {
   /** Deletes the file. */
@@ -25,13 +21,11 @@ export class UnlockableFileError extends Error {}
 
 /** Creates the file if necessary. Returns undefined if the lock is held. */
 export async function tryLockFile(path: string): Promise<FileLock | undefined> {
-  const sqlite = await loadSqlite();
-  if (sqlite === undefined) return { release: async () => {} };
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
     // `wx` never opens an existing file. Closing that would release this process's lock on it.
     await writeFile(path, '', { flag: 'wx' }).catch(ignoring('EEXIST'));
     const before = await inodeOf(path);
-    const database = lock(path, sqlite);
+    const database = lock(path);
     if (database === undefined) return undefined;
     // If the previous owner deleted the file in the meantime, this lock excludes no one.
     if (before !== undefined && before === (await inodeOf(path))) {
@@ -42,23 +36,15 @@ export async function tryLockFile(path: string): Promise<FileLock | undefined> {
   return undefined;
 }
 
-async function loadSqlite(): Promise<Sqlite | undefined> {
-  try {
-    return await import('node:sqlite');
-  } catch {
-    return undefined; // This Node version has no SQLite.
-  }
-}
-
 async function inodeOf(path: string): Promise<bigint | undefined> {
   return (await stat(path, { bigint: true }).catch(ignoring('ENOENT')))?.ino;
 }
 
-function lock(path: string, sqlite: Sqlite): DatabaseSync | undefined {
+function lock(path: string): DatabaseSync | undefined {
   let database: DatabaseSync | undefined;
   try {
     // SQLite would read a relative path that starts with `file:` as a URI.
-    database = new sqlite.DatabaseSync(resolve(path), { timeout: 0 });
+    database = new DatabaseSync(resolve(path), { timeout: 0 });
     // The journal stays in memory, so that there is no second file. IMMEDIATE admits exactly one
     // contender, whereas EXCLUSIVE also fails on the shared locks of those that lose.
     database.exec('PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE');

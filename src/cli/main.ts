@@ -11,7 +11,6 @@ import { collectBuffersWithHeap } from '../node/core/storage/buffer-garbage.ts';
 import { ProcessOutput } from './output/process-output.ts';
 import type { Terminal } from './output/terminal.ts';
 import { runProgram } from './program.ts';
-import { isOlderNode } from './programs.ts';
 import { areTextAsTyped } from './text-arguments.ts';
 
 /** Time for connections to close gracefully before the process is forced to exit. */
@@ -31,7 +30,6 @@ const terminal: Terminal = {
   strong: (text) => styleText('bold', text, { stream: process.stdout }),
 };
 
-if (isOlderNode) await import('./older-node.ts');
 // A backup or restore would otherwise spend a third of its CPU time in full GCs.
 collectBuffersWithHeap(process.versions.v8);
 const manifest = parseObject(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));

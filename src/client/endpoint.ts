@@ -23,9 +23,9 @@ export function toAddress(text: string): string {
   // Addresses that were split from a list or read from a file often carry whitespace.
   const endpoint = text.trim();
   if (HOST_PORT.test(endpoint)) return endpoint;
-  const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
+  const url = URL.parse(endpoint);
   const port = DEFAULT_PORTS.get(url?.protocol ?? '');
-  if (url === undefined || port === undefined || url.href !== `${url.origin}/`) {
+  if (url === null || port === undefined || url.href !== `${url.origin}/`) {
     throw invalid(`Endpoint ${endpoint} is not an address: ${REMEDY}`);
   }
   return `${url.hostname}:${url.port === '' ? port : url.port}`;

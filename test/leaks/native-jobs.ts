@@ -3,7 +3,6 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { type Client, connect } from '../../src/client/connect.ts';
-import { collect } from '../harness/collect.ts';
 import { type Job, overKeys } from './load.ts';
 import { CALL_MS, type SecureCluster } from './secure-cluster.ts';
 
@@ -38,7 +37,7 @@ export async function nativeJobs(
       everyMs: 500,
       run: (round) =>
         kv.transaction(async (transaction) => {
-          await collect(transaction.scan({ prefix: 'a/' }));
+          await Array.fromAsync(transaction.scan({ prefix: 'a/' }));
           transaction.put(`a/${round % 50}`, 'a');
           transaction.put(`z/${round}`, 'z', { ttlMs: 2_000 });
         }),

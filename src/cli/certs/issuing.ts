@@ -11,7 +11,7 @@ import {
 } from '../../lib/tls/identity.ts';
 import { BACKDATE_MS, issueTimeUnit } from '../../lib/tls/issue-time.ts';
 import { certificatesIn, privateKeyIn } from '../../lib/tls/pem.ts';
-import { CliError, usageError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { readOptionalPem, writePems } from './certificate-files.ts';
 
 export const DAY_MS = 86_400_000;
@@ -135,11 +135,7 @@ export function toPrivateKey(pem: string): KeyObject | undefined {
   return key?.asymmetricKeyDetails?.namedCurve === 'prime256v1' ? key : undefined;
 }
 
-async function loadIssuer(): Promise<typeof import('../../lib/tls/issue.ts')> {
-  try {
-    return await import('../../lib/tls/issue.ts');
-  } catch (error) {
-    const reason = CliError.from(error).message;
-    throw new CliError('failed', `Creating certificates needs Node 20.19 or newer (${reason})`);
-  }
+/** Loaded on demand, so that the other commands start without the X.509 library. */
+function loadIssuer(): Promise<typeof import('../../lib/tls/issue.ts')> {
+  return import('../../lib/tls/issue.ts');
 }

@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import type { Command } from 'commander';
 import { FORWARDED_SIGNALS } from '../../lib/telemetry/signals.ts';
 import { EXIT_CODES, ProgramEnded } from '../exit-codes.ts';
-import { PROGRAM_FLAGS, RECOVER_PROGRAM } from '../programs.ts';
+import { RECOVER_PROGRAM } from '../programs.ts';
 
 export function addRecoverCommand(program: Command): void {
   program
@@ -19,8 +19,7 @@ export function addRecoverCommand(program: Command): void {
 }
 
 function run(args: readonly string[]): Promise<never> {
-  const program = [...PROGRAM_FLAGS, RECOVER_PROGRAM];
-  const child = spawn(process.execPath, [...program, ...args], { stdio: 'inherit' });
+  const child = spawn(process.execPath, [RECOVER_PROGRAM, ...args], { stdio: 'inherit' });
   // The program must not go on changing a disk after `mkv` has exited.
   for (const signal of FORWARDED_SIGNALS) process.on(signal, () => child.kill(signal));
   return new Promise((_resolve, reject) => {

@@ -73,9 +73,9 @@ export function unreachableRemedy(text: string, { origin = 'given' }: Target): s
 
 function parseEndpoint(text: string, scheme: 'http' | 'https'): string {
   const full = text.includes('://') ? text : `${scheme}://${text}`;
-  const url = URL.canParse(full) ? new URL(full) : undefined;
+  const url = URL.parse(full);
   const isBareUrl = url?.search === '' && url.hash === '' && url.username === '';
-  if (url === undefined || !isBareUrl || !['http:', 'https:'].includes(url.protocol)) {
+  if (url === null || !isBareUrl || !['http:', 'https:'].includes(url.protocol)) {
     throw usageError(
       `--endpoint ${text} is not an address: use http://HOST:PORT, such as http://127.0.0.1:8080`,
     );

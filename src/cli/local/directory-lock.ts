@@ -1,7 +1,4 @@
 // Ensures one supervisor per directory, even if two start simultaneously.
-//
-// There is no lock before Node 22.13. The control socket then keeps out later supervisors. If two
-// start simultaneously, one fails because the other owns the ports and databases.
 
 import { CliError } from '../exit-codes.ts';
 import { type FileLock, tryLockFile, UnlockableFileError } from '../file-lock.ts';

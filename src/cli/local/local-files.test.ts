@@ -191,7 +191,6 @@ test('deleteData() deletes the data of one node, including the leftovers of an e
   assert.deepEqual(await readdir(join(directory, 'node0')), ['CURRENT']);
 });
 
-// Before Node 22.13 there is no lock file, so a reset leaves the directory empty.
 test('resetDirectory() keeps the empty directory for the new cluster', async () => {
   const path = join(directory, 'local');
   await mkdir(path);

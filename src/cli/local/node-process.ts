@@ -7,7 +7,6 @@ import module from 'node:module';
 import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
 import { CliError } from '../exit-codes.ts';
-import { PROGRAM_FLAGS } from '../programs.ts';
 import { RUNTIME_FLAGS } from '../runtime-flags.ts';
 import { isFounder, type LocalCluster, type LocalNode, rolesOf } from './cluster-file.ts';
 import { dataDirectoryOf, logFileOf, tlsDirectoryOf } from './directory.ts';
@@ -71,7 +70,7 @@ export class NodeProcess {
     const log = openLog(logFile);
     this.#child = spawn(
       process.execPath,
-      [...RUNTIME_FLAGS, ...PROGRAM_FLAGS, options.program, ...nodeFlags(options)],
+      [...RUNTIME_FLAGS, options.program, ...nodeFlags(options)],
       {
         stdio: ['pipe', log, log],
         env: { ...nodeEnvironment(process.env), ...compileCache() },
@@ -162,8 +161,8 @@ function openLog(path: string): number {
   }
 }
 
-/** Lets the nodes share this command's compile cache, if Node has one. */
+/** Lets the nodes share this command's compile cache, if it is enabled. */
 function compileCache(): { readonly NODE_COMPILE_CACHE?: string } {
-  const directory = module.getCompileCacheDir?.();
+  const directory = module.getCompileCacheDir();
   return directory === undefined ? {} : { NODE_COMPILE_CACHE: directory };
 }

@@ -3,7 +3,7 @@
 
 import { constants, type KeyObject, type X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
-import { Duplex } from 'node:stream';
+import { duplexPair } from 'node:stream';
 import {
   connect,
   createSecureContext,
@@ -146,8 +146,7 @@ async function handshakeProblem(
   const accepted = new Promise<TLSSocket>((resolve, fail) => {
     server.on('secureConnection', resolve).on('tlsClientError', fail);
   });
-  const near: Duplex = pipeEnd(() => far);
-  const far: Duplex = pipeEnd(() => near);
+  const [near, far] = duplexPair();
   const client = connect({
     ...options,
     socket: near,
@@ -163,19 +162,6 @@ async function handshakeProblem(
     client.on('error', () => {}).destroy();
     far.destroy();
   }
-}
-
-/** One end of an in-memory connection. stream.duplexPair() is missing before Node 20.17. */
-function pipeEnd(other: () => Duplex): Duplex {
-  return new Duplex({
-    read: () => {},
-    write: (chunk, _encoding, done) => {
-      queueMicrotask(() => {
-        other().push(chunk);
-        done();
-      });
-    },
-  });
 }
 
 function reject(text: string): never {

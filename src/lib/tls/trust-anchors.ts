@@ -1,8 +1,8 @@
 // Makes OpenSSL trust every authority in ca.crt. By default it demands a chain to a self-signed
 // root, but an administrator may trust only one intermediate authority below that root.
 //
-// Node's option `allowPartialTrustChain` is not enough: a TLS server ignores it, and Node 20.17
-// lacks it. Such an authority is therefore passed with OpenSSL's explicit trust settings.
+// Node's option `allowPartialTrustChain` is not enough: a TLS server ignores it. Such an authority
+// is therefore passed with OpenSSL's explicit trust settings.
 
 import type { X509Certificate } from 'node:crypto';
 import { certificatesIn, isSignedBy } from './pem.ts';

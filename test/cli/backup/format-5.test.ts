@@ -14,7 +14,6 @@ import { must } from '../../../src/lib/kernel/assert.ts';
 import { toMapKey } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { SystemRandom } from '../../../src/lib/kernel/random.ts';
-import { collect } from '../../harness/collect.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 
 test('the stored backups of format 5 have their changes, and name what is missing', async (t) => {
@@ -35,7 +34,7 @@ test('the stored backups of format 5 have their changes, and name what is missin
     ends: [moment.lineage, moment.lineage],
     advance() {},
   });
-  const keys = (await collect(replay.batches())).flat();
+  const keys = (await Array.fromAsync(replay.batches())).flat();
   assert.deepEqual(
     keys.map(({ key, lease }) => `${toMapKey(key)} ${lease}`),
     ['b 7', 'a 0'],

@@ -16,7 +16,7 @@ import { makeDirectory, removeDirectory } from '../../harness/temporary-director
 
 const MKV = fileURLToPath(new URL('../../../bin/mkv.js', import.meta.url));
 const WITH_EXECVE = [process.execPath, MKV];
-/** Behaves like Node 20, where the node runs as a child process. */
+/** As on Windows and under Node 20 in a clone, the node runs as a child process. */
 const WITHOUT_EXECVE = [
   process.execPath,
   '--import=data:text/javascript,delete process.execve',

@@ -53,12 +53,6 @@ const VERSIONS: Record<
   }) => AnyKeyv
 > = { 5: Keyv5, 6: Keyv6 };
 
-async function collect<Value>(values: AsyncIterable<Value> | Iterable<Value>): Promise<Value[]> {
-  const all: Value[] = [];
-  for await (const value of values) all.push(value);
-  return all;
-}
-
 for (const [version, Keyv] of Object.entries(VERSIONS)) {
   describe(`KeyvMatrix under Keyv ${version}`, () => {
     function open(namespace: string, options: KeyvMatrixOptions = { client }) {
@@ -76,7 +70,7 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
       await client.put('user:old:1', 'native');
       await keyv.set('old:1', 'own');
       for (const [index, other] of others.entries()) await other.set('1', index);
-      assert.deepEqual(await collect(keyv.iterator?.() ?? []), [['old:1', 'own']]);
+      assert.deepEqual(await Array.fromAsync(keyv.iterator?.() ?? []), [['old:1', 'own']]);
 
       await keyv.clear();
       assert.equal(await keyv.get('old:1'), undefined);
@@ -139,7 +133,7 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
       const keys = [...listed, 'k'.repeat(VALUE_BYTES_DEFAULT)];
       await keyv.setMany(keys.map((key, value) => ({ key, value })));
       assert.deepEqual(await keyv.getMany(keys), [...keys.keys()]);
-      const entries = await collect(keyv.iterator?.() ?? []);
+      const entries = await Array.fromAsync(keyv.iterator?.() ?? []);
       assert.deepEqual(new Set(entries), new Set(listed.map((key, value) => [key, value])));
       await keyv.deleteMany([`${long}a`, '\ud83d']);
       assert.deepEqual(await keyv.hasMany(keys.slice(0, 4)), [false, true, false, true]);
@@ -181,7 +175,7 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
       await until({ what: 'the short TTL has passed', withinMs: 60_000 }, async () =>
         (await client.count({ prefix })) === 4 ? '' : 'four keys',
       );
-      const items = await collect(client.scan({ prefix }));
+      const items = await Array.fromAsync(client.scan({ prefix }));
       const minutes = items.map(({ ttlMs }) => ttlMs && Math.round(ttlMs / 600_000) * 10);
       assert.deepEqual(minutes, [10, undefined, undefined, undefined]);
       assert.deepEqual(await keyv.getMany(Object.keys(ttls)), ['a', 'b', 'c', 'd', undefined]);
@@ -251,9 +245,9 @@ describe('KeyvMatrix', () => {
     await second.set('key', 2);
     const shared = { code: 'INVALID_ARGUMENT' };
     await assert.rejects(first.clear(), shared);
-    await assert.rejects(collect(first.iterator?.(undefined) ?? []), shared);
+    await assert.rejects(Array.fromAsync(first.iterator?.(undefined) ?? []), shared);
     await assert.rejects(options.store.get('key'), shared);
-    assert.deepEqual(await collect(second.iterator?.(undefined) ?? []), [['key', 2]]);
+    assert.deepEqual(await Array.fromAsync(second.iterator?.(undefined) ?? []), [['key', 2]]);
     assert.deepEqual([await first.get('key'), await second.get('key')], [1, 2]);
   });
 

@@ -8,13 +8,12 @@ import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { pointRange } from '../../../src/node/core/store/shard-access.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { runBatch } from '../../../src/node/server/operations.ts';
-import { collect } from '../../harness/collect.ts';
 import { startFeatures } from '../../node/cluster/feature-cluster.ts';
 
 const KEYS = ['a', 'b', 'c'];
 const texts = (items: readonly (Item | undefined)[]) => items.map((item) => item?.text);
 const pairs = (items: AsyncIterable<Item>) =>
-  collect(items).then((all) => all.map(({ name, text }) => `${name}=${text}`));
+  Array.fromAsync(items).then((all) => all.map(({ name, text }) => `${name}=${text}`));
 const setAll = (kv: Client, value: string, keys = KEYS) =>
   kv.batch(keys.map((key) => ({ type: 'put', key, value })));
 
@@ -50,16 +49,16 @@ test('reads see all of a batch or none of it', async (t) => {
   const { kv, other, clock, beside, counts } = await start();
   const readers = {
     getMany: () => kv.getMany(KEYS),
-    'a page': () => collect(kv.scan()),
-    'a reverse page': () => collect(kv.scan({ reverse: true })),
+    'a page': () => Array.fromAsync(kv.scan()),
+    'a reverse page': () => Array.fromAsync(kv.scan({ reverse: true })),
     'a snapshot': async () => {
       await using view = await kv.snapshot();
-      return [await view.get('a'), ...(await collect(view.scan({ start: 'b' })))];
+      return [await view.get('a'), ...(await Array.fromAsync(view.scan({ start: 'b' })))];
     },
     'a transaction': () =>
       kv.transaction(async (tx) => [
         await tx.get('a'),
-        ...(await collect(tx.scan({ start: 'b' }))),
+        ...(await Array.fromAsync(tx.scan({ start: 'b' }))),
       ]),
   };
   for (const [name, read] of Object.entries(readers)) {
@@ -388,7 +387,7 @@ test('below cluster version 13, earlier calls work without delay and new ones ar
   const startedAt = clock.now();
   const expected = ['0', '0', '0'];
   assert.deepEqual(texts(await run(() => kv.getMany(KEYS, { atomic: false }))), expected);
-  assert.deepEqual(texts(await run(() => collect(kv.scan()))), expected);
+  assert.deepEqual(texts(await run(() => Array.fromAsync(kv.scan()))), expected);
   assert.deepEqual(
     texts(await run(() => kv.transaction((tx) => Promise.all(KEYS.map(tx.get))))),
     expected,

@@ -12,17 +12,11 @@ import { freeze, heal, observedClient } from './observed-client.ts';
 
 const MINUTE = { ttlMs: 60_000, keepAlive: false };
 
-async function collect<Value>(values: AsyncIterable<Value>): Promise<Value[]> {
-  const all: Value[] = [];
-  for await (const value of values) all.push(value);
-  return all;
-}
-
 test('inspection', async (t) => {
   const { cluster, call } = await startFeatures();
   const settle = cluster.settle.bind(cluster);
   const kv = cluster.client('client', ['n4']);
-  const list = (options: ListLeasesOptions) => settle(collect(kv.listLeases(options)));
+  const list = (options: ListLeasesOptions) => settle(Array.fromAsync(kv.listLeases(options)));
 
   await t.test('lists each live lease once, in pages, across shards', async () => {
     const ids: string[] = [];

@@ -5,12 +5,6 @@ import { test } from 'node:test';
 import { connect, type Item } from '../../../src/client/connect.ts';
 import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
 
-async function collect(scan: AsyncIterable<Item>): Promise<Item[]> {
-  const items: Item[] = [];
-  for await (const item of scan) items.push(item);
-  return items;
-}
-
 test('every item that the client returns owns its bytes', async (context) => {
   const node = await startMemoryNode();
   node.kv.readsConsistently = true;
@@ -26,8 +20,8 @@ test('every item that the client returns owns its bytes', async (context) => {
   const results: Readonly<Record<string, readonly (Item | undefined)[]>> = {
     get: [await kv.get('small'), await kv.get(Buffer.from('large'))],
     getMany: await kv.getMany(['small', 'large', 'empty']),
-    scan: await collect(kv.scan()),
-    'scan of keys': await collect(kv.scan({ keysOnly: true, reverse: true })),
+    scan: await Array.fromAsync(kv.scan()),
+    'scan of keys': await Array.fromAsync(kv.scan({ keysOnly: true, reverse: true })),
     parallelScan: visited,
   };
   for (const [call, items] of Object.entries(results)) {

@@ -1,5 +1,5 @@
 // A new user's first steps with the installed package: `mkv local`, programs that use the client
-// library and the adapters, and `mkv get`. All of them run on the given Node.js binary.
+// library and the adapters, and `mkv get`.
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,7 +27,8 @@ export interface FirstSteps {
 }
 
 /** `project` has the package and its peers, and temporarily holds a single-node cluster. */
-export async function takeFirstSteps(project: string, node: string): Promise<FirstSteps> {
+export async function takeFirstSteps(project: string): Promise<FirstSteps> {
+  const node = process.execPath;
   const mkv = join(project, 'node_modules', '.bin', 'mkv');
   const port = await findFreePorts(1);
   const address = `127.0.0.1:${port}`;

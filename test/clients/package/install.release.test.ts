@@ -1,13 +1,10 @@
-// Both ways to get the package, in a project outside of the repository, as npm itself does it; and
-// the package on each Node that its users may have. All that npm fetches it has at hand after `npm
-// ci`, but for the other Nodes.
+// Installs the package in a project outside the repository, from Git and from a tarball.
 
 import assert from 'node:assert/strict';
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { objectIn, parseObject, stringIn } from '../../../src/lib/kernel/json-reader.ts';
-import { mustRun } from '../../chaos/tools.ts';
+import { mustRun, runTool } from '../../chaos/tools.ts';
 import {
   assertGracefulExit,
   assertNoOrphanAfterKill,
@@ -17,16 +14,11 @@ import { makeDirectory, removeDirectory } from '../../harness/temporary-director
 import { takeFirstSteps } from './first-steps.ts';
 import { makeGitSource } from './git-source.ts';
 import { installNode } from './other-nodes.ts';
-import { packWorkTree, REPOSITORY } from './work-tree.ts';
+import { packWorkTree } from './work-tree.ts';
 
-/**
- * The first is the oldest that package.json names; on the one that runs the tests all others do.
- */
-const OLDER_NODES = [20, 22, 24];
 const LEVEL = 'abstract-level@3.1.1';
 const KEYV_5 = 'keyv@5.6.0';
-/** It needs Node.js 22. */
-const KEYV_6 = 'keyv@6.2.0';
+const KEYV_6 = 'keyv@6.3.0';
 const PATIENCE = { timeout: 600_000 };
 
 describe('The package', PATIENCE, () => {
@@ -51,29 +43,31 @@ describe('The package', PATIENCE, () => {
     const source = join(directory, 'source');
     await mkdir(source);
     const project = await install('from-git', [await makeGitSource(source), LEVEL, KEYV_6]);
-    const { client, get } = await takeFirstSteps(project, process.execPath);
+    const { client, get } = await takeFirstSteps(project);
     assert.deepEqual([client, get], ['hello\n', 'hello']);
     const home = await readdir(join(project, 'node_modules', 'matrixkv'));
     assert.ok(!home.includes('src'), home.join(', '));
   });
 
-  test('works on every supported Node version when it is packed', PATIENCE, async (context) => {
-    const manifest = parseObject(await readFile(join(REPOSITORY, 'package.json'), 'utf8'));
-    assert.equal(stringIn(objectIn(manifest, 'engines'), 'node'), `>=${OLDER_NODES[0]}`);
+  test('works when it is packed', PATIENCE, async (context) => {
     const project = await install('packed', [await packWorkTree(directory), LEVEL, KEYV_5]);
-    for (const major of OLDER_NODES) {
-      await context.test(`Node ${major}`, async () => {
-        const node = await installNode(major, directory);
-        const { local, client, get } = await takeFirstSteps(project, node);
-        assert.deepEqual([client, get], ['hello\n', 'hello']);
-        assert.doesNotMatch(local, /Warning/);
+    const { local, client, get } = await takeFirstSteps(project);
+    assert.deepEqual([client, get], ['hello\n', 'hello']);
+    assert.doesNotMatch(local, /Warning/);
 
-        const mkv = [node, join(project, 'node_modules', '.bin', 'mkv')];
-        const server = await startServer({ mkv, directory });
-        server.signal('SIGTERM');
-        await assertGracefulExit(server);
-        assert.doesNotMatch(server.output(), /Warning/);
-        await assertNoOrphanAfterKill(await startServer({ mkv, directory }));
+    const launcher = join(project, 'node_modules', '.bin', 'mkv');
+    const mkv = [process.execPath, launcher];
+    const server = await startServer({ mkv, directory });
+    server.signal('SIGTERM');
+    await assertGracefulExit(server);
+    assert.doesNotMatch(server.output(), /Warning/);
+    await assertNoOrphanAfterKill(await startServer({ mkv, directory }));
+
+    for (const major of [20, 24]) {
+      await context.test(`tells Node ${major} which version it needs`, async () => {
+        const { code, output } = await runTool([await installNode(major, directory), launcher]);
+        assert.equal(code, 1);
+        assert.match(output, /^mkv needs Node 26 or newer, but this is v.*: install a newer/);
       });
     }
   });

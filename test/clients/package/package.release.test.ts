@@ -245,7 +245,7 @@ describe('The packed package', () => {
       await mustRun([process.execPath, COMPILER, '--project', project]);
     });
 
-    test('has adapters for a Node.js that cannot require() an ES module', async () => {
+    test('has adapters for a loader that cannot require() an ES module', async () => {
       const node = [process.execPath, '--no-experimental-require-module'];
       await runAdapterPrograms({ project: directory, address, node });
     });

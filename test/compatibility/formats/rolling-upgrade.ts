@@ -15,7 +15,6 @@ import { must } from '../../../src/lib/kernel/assert.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { isObject } from '../../../src/lib/kernel/json-reader.ts';
 import { readShards } from '../../harness/cluster-views.ts';
-import { collect } from '../../harness/collect.ts';
 import { callJson } from '../../harness/http-calls.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { extractSource } from '../../harness/release-source.ts';
@@ -78,7 +77,7 @@ class Load {
     const expected = keys.map((key) => this.values.get(key));
     // The oldest releases cannot read several keys at one point in time.
     const many = await client.getMany(keys, { atomic: false });
-    for (const items of [many, await collect(client.scan({ prefix }))]) {
+    for (const items of [many, await Array.fromAsync(client.scan({ prefix }))]) {
       const found = items.map((item) => item?.text);
       assert.deepEqual(found, expected, prefix);
     }

@@ -12,7 +12,6 @@ import { connect } from '../../../src/client/connect.ts';
 import { encodeEntries } from '../../../src/lib/backup/api/entries.ts';
 import { assert, must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { collect } from '../../harness/collect.ts';
 import { LocalCluster, mkv } from '../../harness/local-cluster.ts';
 import {
   PATIENCE_MS,
@@ -163,7 +162,7 @@ async function writeAcrossShards(url: string): Promise<void> {
 async function checkRange(url: string): Promise<void> {
   await using kv = await connect({ endpoints: [url] });
   await kv.transaction(async (tx) => {
-    tx.put('across', `${(await collect(tx.scan({ prefix: 'key-' }))).length} keys`);
+    tx.put('across', `${(await Array.fromAsync(tx.scan({ prefix: 'key-' }))).length} keys`);
     for (let at = 0; at < 1100; at += 1) tx.delete(`z${at}`);
   });
 }
@@ -172,7 +171,7 @@ async function checkRange(url: string): Promise<void> {
 async function checkTwoRanges(url: string): Promise<void> {
   await using kv = await connect({ endpoints: [url] });
   await kv.transaction(async (tx) => {
-    for (const prefix of LOCKED_PREFIXES) await collect(tx.scan({ prefix }));
+    for (const prefix of LOCKED_PREFIXES) await Array.fromAsync(tx.scan({ prefix }));
     tx.delete('absent');
   });
 }

@@ -68,7 +68,7 @@ describe('A release', needsMachines(), () => {
       '--no-audit',
       ...packages,
     );
-    const { client, get } = await takeFirstSteps(folder, process.execPath);
+    const { client, get } = await takeFirstSteps(folder);
     assert.deepEqual([client, get], ['hello\n', 'hello']);
   });
 

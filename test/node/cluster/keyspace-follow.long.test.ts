@@ -25,7 +25,6 @@ import { toHex, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
-import { collect } from '../../harness/collect.ts';
 import { failing, startBackups } from './keyspace-backup-cluster.ts';
 import { ALL } from './keyspace-cluster.ts';
 
@@ -67,7 +66,7 @@ async function follow(t: TestContext, options: Partial<FollowOptions> = {}) {
 
 async function periods(keyspace = 'k') {
   const bases = basesOf((await listBackups(context)).backups);
-  const all = await collect(findPeriods(context, bases));
+  const all = await Array.fromAsync(findPeriods(context, bases));
   return all.filter((period) => period.keyspace === keyspace);
 }
 

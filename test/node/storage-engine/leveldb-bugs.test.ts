@@ -97,9 +97,7 @@ test('a manifest is read in pieces of any size, because it can outgrow a buffer'
         yield manifest.subarray(at, at + pieceBytes);
       }
     }
-    const records: Buffer[] = [];
-    for await (const record of readLogRecords(pieces())) records.push(record);
-    return records;
+    return await Array.fromAsync(readLogRecords(pieces()));
   };
   const whole = await recordsIn(manifest.length);
   assert.ok(Buffer.concat(whole).length > 60_000);

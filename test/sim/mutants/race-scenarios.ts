@@ -8,7 +8,6 @@ import { READ_RANGES_MAX } from '../../../src/lib/api/kv/reads.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { promised } from '../../../src/lib/kernel/promised.ts';
 import { checkOfPage } from '../../../src/lib/wire/range-digest.ts';
-import { collect } from '../../harness/collect.ts';
 import { violated } from '../invariants/violation.ts';
 import { FAST, Race, SLOW, scanOf } from '../reads/race.ts';
 import { READ_KINDS, ReadClients } from '../reads/read-clients.ts';
@@ -350,7 +349,7 @@ async function contendForRanges({ context }: Race): Promise<void> {
     await using client = openClient(context);
     const toggle = async (tx: Transaction, booking: string): Promise<void> => {
       const found: Item[] = [];
-      for (const prefix of prefixes) found.push(...(await collect(tx.scan({ prefix }))));
+      for (const prefix of prefixes) found.push(...(await Array.fromAsync(tx.scan({ prefix }))));
       for (const { key } of found) tx.delete(key);
       if (found.length === 0) for (const prefix of prefixes) tx.put(prefix + guest, booking);
     };
@@ -427,7 +426,7 @@ async function reuseStamp(race: Race): Promise<void> {
 async function scanWithNegativeLimit(race: Race): Promise<void> {
   await using client = openClient(race.context);
   await race.put(race.a);
-  const scan = () => collect(client.scan({ prefix: race.a, limit: -1 }));
+  const scan = () => Array.fromAsync(client.scan({ prefix: race.a, limit: -1 }));
   const items = await promised(scan).catch(() => undefined);
   if (items?.length === 0) violated('A scan with a negative limit hid a key');
 }

@@ -5,7 +5,6 @@ import { sleep, type Timer } from '../../kernel/clock.ts';
 import { isFinal, MatrixError } from '../../kernel/errors.ts';
 import { notify } from '../context.ts';
 import { defaultScheduleOf } from '../format/manifest-owner.ts';
-import { requireZstd } from '../format/zstd.ts';
 import { CALL_TIMEOUT_MS, callOptions } from '../tasks/retried-call.ts';
 import { Slots } from '../tasks/slots.ts';
 import { runTasks, type TaskGroup } from '../tasks/task-group.ts';
@@ -58,7 +57,6 @@ export class ContinuousBackup {
   /** Rejects only at the start, if the arguments are wrong. Later failures show as lag. */
   async run(): Promise<void> {
     const { clock, signal } = this.#options;
-    requireZstd();
     const overdue = new AbortController();
     let timer: Timer | undefined;
     await runTasks({ tasksMax: Number.POSITIVE_INFINITY, signal: undefined }, async (group) => {

@@ -18,7 +18,6 @@ import {
 } from '../format/manifest.ts';
 import type { ManifestBody } from '../format/manifest-body.ts';
 import { manifestObject, newBackupName } from '../format/object-names.ts';
-import { requireZstd } from '../format/zstd.ts';
 import { listBackups } from '../list-backups.ts';
 import { checkPresent, listChunks } from '../location/chunks.ts';
 import { LOCK_EXPIRY_MS, LocationLock } from '../location/lock.ts';
@@ -69,7 +68,6 @@ export function withLockedLocation<Result>(
   const { clock, store, chunkBytes = CHUNK_BYTES } = options;
   return cancellable(options.signal, async () => {
     assert(chunkBytes >= 1 && chunkBytes <= CHUNK_BYTES, () => `Invalid chunk size ${chunkBytes}`);
-    requireZstd();
     const backups = options.listed ?? (await listBackups(options)).backups;
     checkSameKey(options, backups);
     const lock = new LocationLock(options, { kind: 'create' });

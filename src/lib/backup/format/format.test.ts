@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { inspect } from 'node:util';
-import zlib from 'node:zlib';
 import { concatBytes, EMPTY, utf8 } from '../../kernel/bytes.ts';
 import { generateBytes, SeededRandom } from '../../kernel/random.ts';
 import { encodeEntries } from '../api/entries.ts';
 import { parseBackupKey } from './backup-key.ts';
 import { chunkIdFor, decodeChunk, encodeChunk } from './chunk.ts';
-import { checksumFrame, compress, requireZstd } from './zstd.ts';
+import { checksumFrame, compress } from './zstd.ts';
 
 const random = new SeededRandom(1);
 const SECRET = Buffer.from(generateBytes(random, 64));
@@ -88,11 +87,4 @@ describe('a chunk', () => {
       assert.throws(() => decodeChunk(stored, { chunk, key: undefined }), { message });
     }
   });
-});
-
-it('requireZstd() names the Node version that backups need', (t) => {
-  const { zstdCompressSync } = zlib;
-  t.after(() => Object.assign(zlib, { zstdCompressSync }));
-  Object.assign(zlib, { zstdCompressSync: undefined });
-  assert.throws(requireZstd, { code: 'UNSUPPORTED', message: /Node 22\.15/ });
 });

@@ -1,11 +1,9 @@
 // Compression. The calls are synchronous, which keeps the simulator deterministic and costs a few
 // milliseconds per chunk.
 
-// Older versions of Node lack the zstd functions, so a named import would fail to load there.
-import zlib from 'node:zlib';
+import { constants, crc32, zstdCompressSync, zstdDecompressSync } from 'node:zlib';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
 
 const LEVEL = 1;
 /** Bounds the decoder's memory at 16 MiB, whatever a frame asks for. */
@@ -13,27 +11,21 @@ const WINDOW_LOG_MAX = 24;
 const SKIPPABLE_FRAME_MAGIC = 0x184d2a50;
 const CHECKSUM_FRAME_BYTES = 12;
 
-export function requireZstd(): void {
-  if (typeof zlib.zstdCompressSync === 'function') return;
-  const text = 'Backups need Node 22.15 or newer, because older versions lack zstd compression';
-  throw new MatrixError('UNSUPPORTED', text);
-}
-
 export function compress(content: Uint8Array): Uint8Array {
-  return zlib.zstdCompressSync(content, {
+  return zstdCompressSync(content, {
     // One output buffer that fits the worst case saves a copy.
     chunkSize: content.length + (content.length >>> 7) + 1024,
-    params: { [zlib.constants.ZSTD_c_compressionLevel]: LEVEL },
+    params: { [constants.ZSTD_c_compressionLevel]: LEVEL },
   });
 }
 
 /** Throws DecodeError before it produces more than `sizeBytes`. */
 export function decompress(frame: Uint8Array, sizeBytes: number): Uint8Array {
   try {
-    return zlib.zstdDecompressSync(frame, {
+    return zstdDecompressSync(frame, {
       chunkSize: sizeBytes + 1024,
       maxOutputLength: sizeBytes,
-      params: { [zlib.constants.ZSTD_d_windowLogMax]: WINDOW_LOG_MAX },
+      params: { [constants.ZSTD_d_windowLogMax]: WINDOW_LOG_MAX },
     });
   } catch (cause) {
     throw new DecodeError(`it does not decompress to ${sizeBytes} bytes`, { cause });
@@ -48,7 +40,7 @@ export function checksumFrame(frame: Uint8Array): Uint8Array {
   const bytes = Buffer.alloc(CHECKSUM_FRAME_BYTES);
   bytes.writeUInt32LE(SKIPPABLE_FRAME_MAGIC, 0);
   bytes.writeUInt32LE(4, 4);
-  bytes.writeUInt32LE(zlib.crc32(frame), 8);
+  bytes.writeUInt32LE(crc32(frame), 8);
   return bytes;
 }
 

@@ -119,11 +119,9 @@ export class LocationLock {
     await this.#refreshing;
   }
 
-  async #list(): Promise<StoredObject[]> {
+  #list(): Promise<StoredObject[]> {
     const { store, signal } = this.#context;
-    const locks: StoredObject[] = [];
-    for await (const object of store.list(LOCKS, signal)) locks.push(object);
-    return locks;
+    return Array.fromAsync(store.list(LOCKS, signal));
   }
 
   #survey(locks: readonly StoredObject[], now: number): LockSurvey {

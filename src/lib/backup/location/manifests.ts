@@ -11,7 +11,6 @@ import {
   type Manifest,
 } from '../format/manifest.ts';
 import { backupNameOf, isBackupName, MANIFESTS, manifestObject } from '../format/object-names.ts';
-import { requireZstd } from '../format/zstd.ts';
 import { readAhead } from '../tasks/read-ahead.ts';
 import { readObject, type Storage } from './objects.ts';
 
@@ -63,7 +62,6 @@ export async function readManifest(context: BackupContext, name: string): Promis
 
 /** An unreadable newest backup is an error, because an older one would lose data silently. */
 export async function openBackup(choice: BackupChoice): Promise<Manifest> {
-  requireZstd();
   const { location } = choice.store;
   const name = choice.name ?? (await listBackupNames(choice)).at(-1);
   if (name === undefined) throw new MatrixError('NOT_FOUND', `${location} has no backups`);

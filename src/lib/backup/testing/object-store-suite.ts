@@ -138,14 +138,11 @@ export function describeObjectStore(
   });
 }
 
-async function namesOf(objects: AsyncIterable<StoredObject>): Promise<string[]> {
-  const names: string[] = [];
-  for await (const { name } of objects) names.push(name);
-  return names;
+function namesOf(objects: AsyncIterable<StoredObject>): Promise<string[]> {
+  return Array.fromAsync(objects, ({ name }) => name);
 }
 
 async function listed(store: ObjectStore, prefix: string): Promise<StoredObject[]> {
-  const objects: StoredObject[] = [];
-  for await (const object of store.list(prefix)) objects.push(object);
+  const objects = await Array.fromAsync(store.list(prefix));
   return objects.sort((a, b) => (a.name < b.name ? -1 : 1));
 }

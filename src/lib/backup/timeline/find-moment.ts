@@ -30,8 +30,7 @@ export async function findMoment(context: BackupContext, query: MomentQuery): Pr
   const bases = basesOf(backups).filter(
     (base) => base.name === keyspace && (name === undefined || base.backup.name === name),
   );
-  const periods: Period[] = [];
-  for await (const period of findPeriods(context, bases)) periods.push(period);
+  const periods = await Array.fromAsync(findPeriods(context, bases));
   periods.sort((a, b) => a.last.at - b.last.at);
   const covering = periods.filter((period) => covers(period, moment));
   const origins = covering.flatMap((one) => one.bases).map(({ backup }) => backup);

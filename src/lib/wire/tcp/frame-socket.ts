@@ -207,8 +207,8 @@ export class FrameSocket {
 
 /**
  * Frees a chunk immediately if it owns its memory. Otherwise V8 runs a full GC for every 64 MiB of
- * chunks. Does nothing on Node 20, which lacks `ArrayBuffer.transfer`.
+ * chunks.
  */
 function free({ buffer, length }: Buffer): void {
-  if (buffer instanceof ArrayBuffer && buffer.byteLength === length) buffer.transfer?.(0);
+  if (buffer instanceof ArrayBuffer && buffer.byteLength === length) buffer.transfer(0);
 }

@@ -10,7 +10,6 @@ for (const [name, [activeMs, threadMs, processMs, hostIdleMs, cores], expected] 
   ['is throttled by its cgroup', [1000, 200, 250, 6000, 0.25], ['isBusy', 'isSaturated']],
   ['shares one core with its own threads', [1000, 650, 980, 0, 1], ['isBusy', 'isSaturated']],
   ['is throttled by a limit that it cannot see', [1000, 400, 500, 6000, 8], ['isBusy']],
-  ['counts its compactions as its thread, on Node 20', [300, 900, 900, 6000, 8], ['hasIdleCpu']],
   ['is idle on a busy host', [20, 20, 20, 300, 2], []],
   ['is idle on an idle host', [20, 20, 20, 1500, 2], ['hasIdleCpu']],
   ['has a small limit that its host can serve', [20, 20, 20, 300, 0.25], ['hasIdleCpu']],

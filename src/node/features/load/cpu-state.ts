@@ -33,8 +33,7 @@ const HOST_IDLE_SHARE_MIN = 0.5;
 export function cpuStateBetween(before: CpuTimes, after: CpuTimes, elapsedMs: number): CpuState {
   const rateOf = (time: keyof CpuTimes): number => (after[time] - before[time]) / elapsedMs;
   const active = rateOf('activeMs');
-  // On Node 20, `threadMs` includes the other threads.
-  const thread = Math.min(rateOf('threadMs'), active);
+  const thread = rateOf('threadMs');
   const used = Math.max(thread, rateOf('processMs') / after.cores);
   // Only the active time reveals throttling by a limit that a cgroup namespace hides.
   const isRelaxed = Math.max(used, active) <= TARGET_SHARE_MAX;

@@ -132,7 +132,7 @@ function preconditionIn(json: JsonObject): { precondition?: Precondition } {
   if (typeof condition === 'number') {
     return { precondition: { type: 'version', version: idField(json, 'if') } };
   }
-  // JSON.stringify of older Node versions overflows the stack on a deeply nested value.
+  // A nested value can be too large or too deep to quote.
   const isNested = typeof condition === 'object' && condition !== null;
   const found = isNested ? 'a list or an object' : JSON.stringify(condition);
   throw invalid(`Field "if" is ${found}, expected absent, present or a version`);

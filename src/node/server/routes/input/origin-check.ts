@@ -97,7 +97,7 @@ function withoutPort(host: string): string {
 
 function isCrossSite(headers: Headers, { httpNames = [] }: OwnNames): boolean {
   const origin = headerOf(headers, 'origin');
-  if (origin !== undefined && httpNames.includes(readUrl(origin)?.hostname ?? '')) return false;
+  if (origin !== undefined && httpNames.includes(URL.parse(origin)?.hostname ?? '')) return false;
   const site = headerOf(headers, 'sec-fetch-site');
   if (site !== undefined) return site !== 'same-origin' && site !== 'none';
   // Browsers omit Sec-Fetch-Site on unencrypted requests to other machines. Some proxies replace
@@ -108,12 +108,7 @@ function isCrossSite(headers: Headers, { httpNames = [] }: OwnNames): boolean {
 }
 
 function isSameAuthority(origin: string, host: string): boolean {
-  const url = readUrl(origin);
-  if (url === undefined || url.host === '') return false;
-  return url.host === readUrl(`${url.protocol}//${host}`)?.host;
-}
-
-/** URL.parse() is missing in Node 20. */
-function readUrl(text: string): URL | undefined {
-  return URL.canParse(text) ? new URL(text) : undefined;
+  const url = URL.parse(origin);
+  if (url === null || url.host === '') return false;
+  return url.host === URL.parse(`${url.protocol}//${host}`)?.host;
 }
