@@ -33,14 +33,11 @@ export function testBusyClusters(seeds: readonly number[]): void {
   }
 }
 
-/** Counts the pre-votes that were won. Prophet's leader transfers are no such elections. */
+/** Counts the shards that held an election. */
 async function countElections(seed: number, busy: Busy): Promise<number> {
   const tenants = await Tenants.start({ seed, count: 21, nodes: NODES });
   const { cluster, random } = tenants;
-  const elections = new Set<string>();
-  tenants.observe(({ shardId, message }) => {
-    if (message.type === 'vote' && !message.isTransfer) elections.add(`${shardId}/${message.term}`);
-  });
+  const elections = tenants.elections();
   for (const name of busy.slow) tenants.slowDown(name, busy);
   const writing = tenants.write(ROUNDS * 3500);
   for (let round = 0; round < ROUNDS; round += 1) {

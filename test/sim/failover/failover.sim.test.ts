@@ -6,6 +6,7 @@ import { Replica } from '../../../src/node/core/shard/replica.ts';
 import { startKeyspaces } from '../../node/cluster/keyspace-cluster.ts';
 import { testBusyClusters } from './busy-cluster.ts';
 import { measureOutage, testOutages } from './outage.ts';
+import { Tenants } from './tenants.ts';
 
 testOutages([5]);
 testBusyClusters([1]);
@@ -14,6 +15,19 @@ test('a node without replicas finds the successor of a hung leader as soon', asy
   const outage = { fault: 'hang', turnMs: 0, shortTurns: 0, isRemote: true } as const;
   const waitsMs = await measureOutage(10, outage);
   assert.ok(Math.max(...Object.values(waitsMs)) <= 1600, JSON.stringify(waitsMs));
+});
+
+test('with slow disks on all nodes, no election is abandoned for another', async () => {
+  const tenants = await Tenants.start({ seed: 1, count: 15, nodes: ['n1', 'n2'] });
+  const { cluster } = tenants;
+  const elections = tenants.elections();
+  for (const { disk } of cluster.members.values()) disk.writeMs = 300;
+  await cluster.settle(tenants.write(2000));
+  cluster.isCut = () => true;
+  await cluster.run(3000);
+  cluster.isCut = () => false;
+  await cluster.settle(tenants.write(1));
+  assert.deepEqual(new Set([...elections.values()].map(({ size }) => size)), new Set([1]));
 });
 
 test('the detection of failures costs idle keyspaces nothing beyond their rotation', async (t) => {

@@ -3,9 +3,9 @@
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
+import type { ShardId, Term } from '../../../src/lib/kernel/ids.ts';
 import { between, type Random, SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { KV, Lease } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
-import type { Envelope } from '../../../src/node/core/transport/transport.ts';
 import { startKeyspaces, type Target } from '../../node/cluster/keyspace-cluster.ts';
 import type { NodeCluster } from '../../node/cluster/node-cluster.ts';
 import { type LongTurns, longTurns } from '../world/long-turns.ts';
@@ -63,15 +63,19 @@ export class Tenants {
     return tenants;
   }
 
-  /** Calls `see` with every Raft message that a node sends. */
-  observe(see: (envelope: Envelope) => void): void {
+  /** Collects the terms of each shard's elections from now on. A leader transfer is none. */
+  elections(): ReadonlyMap<ShardId, ReadonlySet<Term>> {
+    const terms = new Map<ShardId, Set<Term>>();
     for (const { transport } of this.cluster.members.values()) {
       const send = transport.send.bind(transport);
       transport.send = (address, envelope) => {
-        see(envelope);
+        const { shardId, message } = envelope;
+        if (message.type === 'vote' && !message.isTransfer)
+          terms.set(shardId, (terms.get(shardId) ?? new Set<Term>()).add(message.term));
         send(address, envelope);
       };
     }
+    return terms;
   }
 
   /** Lets one node's event loop have long turns. */

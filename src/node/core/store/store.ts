@@ -131,6 +131,7 @@ export class Store implements LocalStore {
   readonly #options: StoreOptions;
   readonly #services: ShardService[] = [];
   readonly #host = new ReplicaHost();
+  readonly #tickMeter: TickMeter;
   readonly #loop: TurnLoop;
   readonly #factory: ReplicaFactory;
   readonly #quarantine: Quarantine;
@@ -166,9 +167,11 @@ export class Store implements LocalStore {
     const context = this.#connect(engine);
     this.context = context;
     this.delay = new DelayMeter(options);
+    this.#tickMeter = new TickMeter(timing.tickMs);
     const loop = new TurnLoop({
       ...context,
       delay: this.delay,
+      tickMeter: this.#tickMeter,
       stored,
       limits,
       reserve: (meta) => this.#lifecycle.reserve(meta),
@@ -265,7 +268,7 @@ export class Store implements LocalStore {
     this.#hibernation.startLater(this.#host.all());
     const fencing = establishFence(context);
     if (fencing !== undefined) this.#timers.push(fencing);
-    const meter = new TickMeter(timing.tickMs, clock.now());
+    const meter = this.#tickMeter;
     this.#timers.push(every(clock, timing.tickMs, () => this.#tick(meter.measure(clock.now()))));
     this.#timers.push(this.#logs.start());
     const { engine, space = UNLIMITED, scrubIntervalMs: intervalMs } = this.#options;

@@ -4,7 +4,8 @@ import type { Tick } from '../raft/raft.ts';
 import { isDue, TickMeter } from './tick-meter.ts';
 
 function measure(gapsMs: readonly number[]): Tick[] {
-  const meter = new TickMeter(50, 0);
+  const meter = new TickMeter(50);
+  meter.measure(0);
   let now = 0;
   return gapsMs.map((gapMs) => {
     now += gapMs;
@@ -28,6 +29,15 @@ test('a stall counts less than the grace that it gives, and is not made up for',
   assert.deepEqual(stall, { ticks: 6, graceTicks: 16 });
   assert.ok(later.every(({ ticks }) => ticks === 1));
   assert.deepEqual([later.at(39)?.graceTicks, later.at(-1)?.graceTicks], [16, 0]);
+});
+
+test('a slow write gives the grace of a late timer, and a usual one gives none', () => {
+  const graces = [50, 100, 5000].map((durationMs) => {
+    const meter = new TickMeter(50);
+    meter.wrote(durationMs);
+    return meter.measure(0).graceTicks;
+  });
+  assert.deepEqual(graces, [0, 4, 16]);
 });
 
 test('isDue() holds if the ticks reach or pass a multiple of the interval', () => {

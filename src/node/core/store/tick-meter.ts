@@ -2,7 +2,8 @@
 // and not turns of the event loop (ADR 0009). A late timer still runs only once.
 //
 // The node's own slowness must not count against its peers, whose messages may be waiting in its
-// sockets. So only the start of a stall counts, and a late timer extends every wait for a peer.
+// sockets. So only the start of a stall counts, and a late timer extends every wait for a peer. So
+// does a slow write, because no Raft message leaves while it lasts.
 
 import type { Tick } from '../raft/raft.ts';
 
@@ -17,7 +18,7 @@ const PERIOD_TICKS = 40;
 
 export class TickMeter {
   readonly #tickMs: number;
-  #measuredAt: number;
+  #measuredAt: number | undefined;
   /** The fraction of a tick that rounding has left. It may be negative. */
   #rest = 0;
   #periodTicks = 0;
@@ -25,13 +26,17 @@ export class TickMeter {
   #delay = 0;
   #lastDelay = 0;
 
-  constructor(tickMs: number, now: number) {
+  constructor(tickMs: number) {
     this.#tickMs = tickMs;
-    this.#measuredAt = now;
+  }
+
+  wrote(durationMs: number): void {
+    this.#delay = Math.max(this.#delay, durationMs / this.#tickMs - 1);
   }
 
   measure(now: number): Tick {
-    const elapsed = Math.min(Math.max((now - this.#measuredAt) / this.#tickMs, 1), TICKS_MAX);
+    const elapsedMs = now - (this.#measuredAt ?? now);
+    const elapsed = Math.min(Math.max(elapsedMs / this.#tickMs, 1), TICKS_MAX);
     const ticks = Math.round(elapsed + this.#rest);
     this.#measuredAt = now;
     this.#rest += elapsed - ticks;

@@ -37,6 +37,7 @@ class StandingClock implements Clock {
 function loopOn(clock: Clock, engine: MemoryEngine, limits = STORE_LIMITS): TurnLoop {
   return new TurnLoop({
     delay: { wrote: () => {} },
+    tickMeter: { wrote: () => {} },
     limits,
     engine,
     stored: engine,

@@ -18,12 +18,14 @@ import { type RecordReader, sizeOf } from '../storage/write-buffer.ts';
 import type { DelayMeter } from './delay-meter.ts';
 import type { StoreLimits } from './space/limits.ts';
 import type { StoreContext } from './store-context.ts';
+import type { TickMeter } from './tick-meter.ts';
 
 export interface TurnLoopOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'send'>,
     Pick<StoreContext, 'replicaCorrupted' | 'failed'> {
   readonly limits: Pick<StoreLimits, 'turnBytesMax'>;
   readonly delay: Pick<DelayMeter, 'wrote'>;
+  readonly tickMeter: Pick<TickMeter, 'wrote'>;
   /** The uncached engine, for applying entries. State machines have their own caches. */
   readonly stored: RecordReader;
   /** Claims the range of a new shard whose initial state is in the batch. */
@@ -224,7 +226,7 @@ export class TurnLoop {
   }
 
   async #write({ batch, survives }: Collected, submissions: readonly Submission[]): Promise<void> {
-    const { engine, clock, observer, written, delay } = this.#options;
+    const { engine, clock, observer, written, delay, tickMeter } = this.#options;
     const operations = batch.operations();
     for (const submission of submissions) operations.push(...submission.operations);
     if (operations.length === 0) return;
@@ -234,6 +236,7 @@ export class TurnLoop {
     written(operations);
     const durationMs = clock.now() - started;
     delay.wrote(durationMs);
+    tickMeter.wrote(durationMs);
     observer.metrics.observe('matrixkv_store_write_seconds', durationMs / 1000);
     observer.metrics.observe('matrixkv_store_write_operations', operations.length);
   }
