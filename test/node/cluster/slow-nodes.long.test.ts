@@ -101,6 +101,47 @@ for (const [name, begin] of Object.entries(FAULTS)) {
   });
 }
 
+const STALLS: Record<string, (member: TestMember, cluster: NodeCluster) => void> = {
+  'writes of 2.5 s': ({ disk }) => {
+    disk.writeMs = 2_500;
+  },
+  'a pause of 2 s every 6 s': ({ clock }, { scheduler }) => {
+    every(new SimulatedClock({ scheduler }), 6_000, () => {
+      clock.pause();
+      scheduler.after(2_000, () => clock.resume());
+    });
+  },
+};
+
+for (const [name, begin] of Object.entries(STALLS)) {
+  test(`a node that loses elections through ${name} gets no leaders back`, async () => {
+    const { cluster, members, terms } = await start();
+    const [slow] = members;
+    assert.ok(slow);
+    begin(slow, cluster);
+    await cluster.run(40_000);
+    const settled = terms();
+    await cluster.run(MINUTE_MS);
+    assert.deepEqual([terms(), leadersOn(slow)], [settled, 0]);
+  });
+}
+
+test('a node that stalls once is not slow, even if a write spans the stall', async () => {
+  const { cluster, members, events } = await start();
+  const [one] = members;
+  assert.ok(one);
+  cluster.fate = ({ name }) => (name === one.name ? 'hang' : 'done');
+  await cluster.until(() => one.disk.isHanging, 'a write hangs');
+  cluster.fate = () => 'done';
+  one.clock.pause();
+  await cluster.run(2_000);
+  one.clock.resume();
+  await cluster.run(2_000);
+  one.disk.release();
+  await cluster.run(30_000);
+  assert.deepEqual(await events('store-slow'), []);
+});
+
 test('no leader moves while all nodes are slow, even if they start and end apart', async () => {
   const { cluster, members, terms } = await start();
   const before = terms();

@@ -36,7 +36,7 @@ class StandingClock implements Clock {
 
 function loopOn(clock: Clock, engine: MemoryEngine, limits = STORE_LIMITS): TurnLoop {
   return new TurnLoop({
-    delay: { wrote: () => {} },
+    delay: { beginWrite: () => {}, wrote: () => {} },
     tickMeter: { wrote: () => {} },
     limits,
     engine,

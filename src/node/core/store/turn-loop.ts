@@ -24,7 +24,7 @@ export interface TurnLoopOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'observer' | 'send'>,
     Pick<StoreContext, 'replicaCorrupted' | 'failed'> {
   readonly limits: Pick<StoreLimits, 'turnBytesMax'>;
-  readonly delay: Pick<DelayMeter, 'wrote'>;
+  readonly delay: Pick<DelayMeter, 'beginWrite' | 'wrote'>;
   readonly tickMeter: Pick<TickMeter, 'wrote'>;
   /** The uncached engine, for applying entries. State machines have their own caches. */
   readonly stored: RecordReader;
@@ -231,6 +231,7 @@ export class TurnLoop {
     for (const submission of submissions) operations.push(...submission.operations);
     if (operations.length === 0) return;
     const started = clock.now();
+    delay.beginWrite(started);
     const needed = submissions.every(isForLog) ? survives : 'everything';
     await engine.write(operations, needed);
     written(operations);

@@ -57,7 +57,7 @@ export const STORE_METRICS: MetricTable = {
   },
   matrixkv_store_delay_seconds: {
     type: 'gauge',
-    help: 'Event loop delay plus write latency, as the median of about 11 s. Prophet compares it between stores.',
+    help: 'Event loop delay plus write latency, as the median of about 11 s, or the length of a repeated stall. Prophet compares it between stores.',
   },
   matrixkv_store_turn_seconds: {
     type: 'histogram',
