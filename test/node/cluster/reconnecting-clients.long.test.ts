@@ -5,14 +5,18 @@ import { execFileSync } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { connect } from 'node:http2';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import { uint32s } from '../../../src/lib/grpc-server/http2/frame-writer.ts';
+import { ERROR, FRAME } from '../../../src/lib/grpc-server/http2/protocol.ts';
 import { startGrpcListener } from '../../../src/lib/grpc-server/testing/grpc-listener.ts';
+import { frame, openFrame, RawClient } from '../../../src/lib/grpc-server/testing/raw-client.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
 import { WatchStream } from '../../../src/node/features/etcd/watch/watch-stream.ts';
 import { Admission } from '../../../src/node/server/admission.ts';
 import { DEFAULT_SERVER_LIMITS as limits } from '../../../src/node/server/limits.ts';
-import { startTestServer } from '../../../src/node/server/testing/memory-services.ts';
+import { ManualClock, startTestServer } from '../../../src/node/server/testing/memory-services.ts';
 import { openAccess } from '../../../src/node/server/testing/open-access.ts';
 import { eventually } from '../../harness/until.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
@@ -65,4 +69,26 @@ test('a burst of watches starts over several iterations of the event loop', asyn
     await cluster.run(5);
     return created >= 299 && admission.watchers === 299;
   });
+});
+
+test('cancelled watches leave the queue of those that wait to start', async (t) => {
+  const { cluster } = await startKeyspaces();
+  const { node } = cluster.member('n4');
+  const clock = new ManualClock();
+  const ports = { clock, observer: NOOP_OBSERVER, ...node.etcd, access: openAccess() };
+  const admission = new Admission(limits, ports);
+  const listener = await startGrpcListener();
+  addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+  const client = new RawClient(listener.port);
+  t.after(() => Promise.all([client.socket.destroy(), listener.close()]));
+  const run = t.mock.method(WatchStream.prototype, 'run');
+  const open = (id: number) => openFrame(id, `/${Watch.typeName}/Watch`);
+  for (let id = 1; id < 4000; id += 2)
+    client.send(open(id), frame(FRAME.rstStream, id, uint32s(ERROR.cancel)));
+  client.send(open(4001));
+  await client.settle();
+  const before = run.mock.callCount();
+  for (const nextIteration of clock.soonCalls.splice(0)) nextIteration();
+  await setImmediate();
+  assert.equal(run.mock.callCount(), before + 1);
 });

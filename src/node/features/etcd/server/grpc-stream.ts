@@ -58,7 +58,7 @@ export async function serveStream(
     allocation = account.enter(0);
     becomeWatcher(allocation, abort);
     if (method.method === Watch.methods.watch) {
-      await new Promise<void>((start) => ports.newWatches.run(start));
+      await ports.newWatches.turn(signal);
       if (hasEnded) return;
     }
     await meter.run(requestsOf(reader, method.method), sink, { ...opened, signal });
