@@ -518,6 +518,20 @@ test('a client may follow each response with a ping and window updates', async (
   assert.deepEqual([client.hasEnded, client.of(FRAME.data).length], [false, 5000]);
 });
 
+test('a proxy may return both windows for each packet of a large response', async (t) => {
+  const { raw, hold } = await serve(t);
+  const client = raw();
+  (await hold(client)).write([Buffer.alloc(4 * MIB)]);
+  const updates = Buffer.concat([0, 1].map((id) => frame(FRAME.windowUpdate, id, uint32s(1200))));
+  for (let returned = 0; dataBytes(client, 1) < 4 * MIB && !client.hasEnded;) {
+    await client.settle();
+    const packets = Math.floor((dataBytes(client, 1) - returned) / 1200);
+    client.send(Buffer.alloc(packets * updates.length, updates));
+    returned += packets * 1200;
+  }
+  assert.equal(client.goAwayCode, undefined);
+});
+
 test('new responses do not overtake one that waits for the window', async (t) => {
   const { raw, hold } = await serve(t);
   const client = raw({ initialWindowSize: MIB });

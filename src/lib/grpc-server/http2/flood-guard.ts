@@ -25,6 +25,9 @@ const REWARDS = {
   response: 4,
 } as const;
 
+/** A proxy may return both windows for each packet, so this many bytes of a response earn 1. */
+const BYTES_PER_REWARD = 256;
+
 export class FloodGuard {
   #credit = CREDIT;
 
@@ -37,8 +40,9 @@ export class FloodGuard {
     if (this.#credit < 0) throw flooded();
   }
 
-  earn(event: keyof typeof REWARDS): void {
-    this.#credit = Math.min(this.#credit + REWARDS[event], CREDIT_MAX);
+  earn(event: keyof typeof REWARDS, sentBytes = 0): void {
+    const reward = REWARDS[event] + Math.floor(sentBytes / BYTES_PER_REWARD);
+    this.#credit = Math.min(this.#credit + reward, CREDIT_MAX);
   }
 
   /** Moves a low credit halfway back to `CREDIT`. Call it on each tick. */

@@ -170,7 +170,7 @@ export class Sender {
     this.#written.push(response);
     const isTiny = bytes > 0 && bytes < TINY_FRAME_BYTES && response.queuedBytes > 0;
     if (isTiny) this.#options.guard.spend('tinyFrame');
-    else this.#options.guard.earn('response');
+    else this.#options.guard.earn('response', bytes);
   }
 
   windowOf(response: Response): number {
