@@ -24,6 +24,11 @@ export class MessageQueue {
     return this.#bytes.capacity;
   }
 
+  /** Whether the next message has begun to arrive, and is not complete. */
+  get isIncomplete(): boolean {
+    return this.unreadBytes > 0 && this.unreadBytes < PREFIX_BYTES + (this.peek()?.length ?? 0);
+  }
+
   /** `followingBytes` limits how many more can arrive before the next read. */
   push(bytes: Uint8Array, followingBytes: number): void {
     if (bytes.length === 0) return;

@@ -188,6 +188,39 @@ test('a stalled upload is closed when it keeps others out, and a running write i
   assert.equal(isClosed, true);
 });
 
+test('rejections close a paused client only if its requests hold what others lack', () => {
+  const { admission, clock } = budget();
+  const closed: string[] = [];
+  const paused = (name: string): Account => {
+    const account = admission.openClient(() => closed.push(name));
+    account.queued(100 * KIB);
+    return account;
+  };
+  paused('watcher').enter(100).becomeWatcher(new AbortController());
+  paused('finished')
+    .enter(100 * KIB)
+    .release();
+  paused('slot').enter(0);
+  paused('bytes')
+    .allocate(0)
+    .charge(100 * KIB);
+  const writer = admission.openClient(() => assert.fail('disconnected'));
+  for (let second = 0; second < 12; second += 1) {
+    assert.throws(() => writer.enter(MIB), isOverloaded);
+    clock.advance(1000);
+  }
+  assert.deepEqual(closed, ['slot', 'bytes']);
+});
+
+test('a paused client within its allowance outlasts a tenant that exhausts the budget', async () => {
+  const { admission, clock } = budget();
+  admission.openClient(() => assert.fail('disconnected'), 'paused').queued(100 * KIB);
+  const results = accountsOf(admission, 'greedy', 15).map((account) => get(account, MIB));
+  await setImmediate();
+  advanceSeconds(clock, 7);
+  assert.deepEqual(new Set(await Promise.all(results)), new Set(['ok']));
+});
+
 test('a read that timed out knows whether its queue was moving', async () => {
   const { admission, clock } = budget();
   const account = admission.openClient(() => {});

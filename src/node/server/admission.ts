@@ -40,6 +40,8 @@ const PEER_FACTOR = 1.5;
 const WAITING_SHARE = 0.75;
 /** The size of the budget for callers without permissions, relative to the main one. */
 const ANONYMOUS_SHARE = 0.125;
+/** Closing a connection whose requests hold less than this, and no slot, would help nobody. */
+const SPARED_REQUEST_BYTES = 32 * 1024;
 const NATIVE_TENANT = '';
 /** A proxy may serve many tenants on one connection. Further ones share its main account. */
 const TENANTS_PER_CONNECTION = 256;
@@ -287,10 +289,9 @@ export class Admission {
   #sample(): void {
     this.#sampler = undefined;
     const isExhausted = this.#wasExhausted || this.#responses.isExhausted;
-    const stalled = [...this.#accounts].filter(
-      (account) =>
-        account.sample() && (this.#wasExhausted || this.#responses.needsBack(account.share)),
-    );
+    const isNeeded = (account: Account): boolean =>
+      (this.#wasExhausted && account.holdsRequests) || this.#responses.needsBack(account.share);
+    const stalled = [...this.#accounts].filter((account) => account.sample() && isNeeded(account));
     this.#wasExhausted = false;
     if (stalled.length > 0) {
       const text = 'Closing stalled connections because the memory budget is exhausted';
@@ -310,6 +311,9 @@ export class Account implements ConnectionBudget, ReservationHost {
   readonly clock: Clock;
   readonly share: Share;
   readonly receiving = new StallDetector();
+  /** What its allocations hold. */
+  requestSlots = 0;
+  requestBytes = 0;
   readonly #sending = new StallDetector();
   readonly #admission: Admission;
   readonly #disconnect: (() => void) | undefined;
@@ -329,6 +333,12 @@ export class Account implements ConnectionBudget, ReservationHost {
 
   get isPeer(): boolean {
     return this.#disconnect === undefined;
+  }
+
+  /** Whether closing it would make room for other requests. */
+  get holdsRequests(): boolean {
+    const { requestSlots, requestBytes, receiving } = this;
+    return requestSlots > 0 || receiving.pending > 0 || requestBytes > SPARED_REQUEST_BYTES;
   }
 
   /** The account of the same connection in the budget for callers without permissions. */
@@ -437,6 +447,7 @@ export class Allocation implements Admitted {
     this.#account = account;
     this.#hasSlot = hasSlot;
     this.#bytes = bytes;
+    this.#note(bytes, Number(hasSlot));
   }
 
   /** Counts more bytes of an incomplete request, or throws OVERLOADED. */
@@ -451,6 +462,7 @@ export class Allocation implements Admitted {
     const account = this.#account;
     this.#admission.takeBytes(bytes, { total: this.#bytes + bytes, account });
     this.#bytes += bytes;
+    this.#note(bytes, 0);
   }
 
   /** Records that the client has made progress and that the request is still incomplete. */
@@ -475,6 +487,7 @@ export class Allocation implements Admitted {
     assert(this.#holders > 0 && this.#watcher === undefined, 'An allocation has no request slot');
     this.#admission.admitWatcher(abort, tenantOf(this.#account));
     this.#watcher = abort;
+    this.#note(0, -1);
   }
 
   retain(): void {
@@ -488,7 +501,14 @@ export class Allocation implements Admitted {
     if (this.#holders > 0) return;
     this.received();
     this.#admission.leave(tenantOf(this.#account), this.#bytes, this.#watcher ?? this.#hasSlot);
+    this.#note(-this.#bytes, this.#hasSlot && this.#watcher === undefined ? -1 : 0);
     this.reads?.release();
+  }
+
+  #note(bytes: number, slots: number): void {
+    if (this.#account === undefined) return;
+    this.#account.requestBytes += bytes;
+    this.#account.requestSlots += slots;
   }
 }
 

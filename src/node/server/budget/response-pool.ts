@@ -60,7 +60,7 @@ export class ResponsePool {
   /** Whether a stalled share must go. The responses of writes grow although nothing waits. */
   needsBack({ tenant }: Share): boolean {
     const isOver = this.bytes.heldBy(tenant) >= this.bytes.max || this.#headroom <= 0;
-    return this.isExhausted && (this.waiters.total > 0 || isOver);
+    return this.isExhausted && (this.waiters.total > 0 || isOver) && !this.hasAllowance(tenant);
   }
 
   get #headroom(): number {

@@ -96,7 +96,8 @@ export class RequestReader {
     const bufferBytes = Math.max(this.#lastBufferBytes, call.requests.heldBytes);
     if (bufferBytes + this.#decompressedBytes === 0) return;
     this.#allocation = account.allocate(bufferBytes + this.#decompressedBytes);
-    if (call.requests.unreadBytes > 0) this.#allocation.expectMore();
+    // A complete message waits for this node, which is no stall of the client.
+    if (call.requests.isIncomplete) this.#allocation.expectMore();
   }
 
   async #decompress(body: Buffer, encoding: string): Promise<Buffer> {
