@@ -4,7 +4,7 @@
 /** An alias, because the global `performance` is a getter that V8 calls at each use. */
 const PERFORMANCE = performance;
 /** A timer that is this late shows that the process has stalled. */
-const STALL_MS = 50;
+export const STALL_MS = 50;
 
 export interface Timer {
   /** Cancels the callback. Does nothing if it has already run. */

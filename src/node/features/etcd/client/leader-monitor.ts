@@ -3,7 +3,7 @@
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
-import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { type Clock, STALL_MS } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId } from '../../../../lib/kernel/ids.ts';
 import type { KeyspaceDescription } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
@@ -137,7 +137,7 @@ export class LeaderMonitor {
   }
 
   /** Waits until the leader responds, or has been missing for `LEADERLESS_MS`. */
-  async #ask(keyspace: string): Promise<Outcome> {
+  async #ask(keyspace: string, mayRepeat = true): Promise<Outcome> {
     const { clock } = this.#options;
     const probes = this.#probesOf(keyspace);
     probes.next ??= probes.running.then(() => {
@@ -151,9 +151,14 @@ export class LeaderMonitor {
     const ended = probes.next.then((one) => {
       outcome = one;
     });
-    await waitAtMost(ended, { clock, timeoutMs: Math.max(leftMs, RECHECK_MS) });
-    if (outcome === undefined) probes.missedAt = clock.now();
-    return outcome;
+    const timeoutMs = Math.max(leftMs, RECHECK_MS);
+    const lateAt = clock.now() + timeoutMs + STALL_MS;
+    await waitAtMost(ended, { clock, timeoutMs });
+    if (outcome !== undefined) return outcome;
+    // This node has stalled, which says nothing about the leader.
+    if (mayRepeat && clock.now() >= lateAt) return await this.#ask(keyspace, false);
+    probes.missedAt = clock.now();
+    return undefined;
   }
 
   /** Never rejects. A probe runs on after its callers give up, so that it finds a slow leader. */
