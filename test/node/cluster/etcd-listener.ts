@@ -82,5 +82,5 @@ export async function startEtcdListener(
     stream.end(Buffer.concat(withPrefix(rpc.request as MessageCodec<unknown, unknown>, init)));
     return call;
   }
-  return { admission, eventually, open };
+  return { admission, eventually, open, port: listener.port };
 }

@@ -1,8 +1,16 @@
-// Tenants whose clients do not read have exhausted the memory for responses.
+// Clients that read slowly or not at all, and so may exhaust the memory for responses.
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { uint32s } from '../../../src/lib/grpc-server/http2/frame-writer.ts';
+import { FRAME } from '../../../src/lib/grpc-server/http2/protocol.ts';
+import {
+  frame,
+  openFrame,
+  RawClient,
+  requestFrame,
+} from '../../../src/lib/grpc-server/testing/raw-client.ts';
+import { KV, Maintenance, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { startEtcdListener } from './etcd-listener.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
@@ -54,4 +62,20 @@ test('paused lists of many tenants delay no other, and finish despite a compacti
   await eventually('all end', () => slow.every(({ status }) => status !== undefined));
   for (const { responses } of slow) assert.equal(responses[0]?.kvs.length, KEYS);
   await eventually('all is freed', () => admission.responseBytes === 0);
+});
+
+test('a snapshot lasts while its client reads, even if a page takes over a minute', async (t) => {
+  const { admission, eventually, port } = await startEtcdListener(t, world);
+  const client = new RawClient(port);
+  t.after(() => client.socket.destroy());
+  const path = `/${Maintenance.typeName}/Snapshot`;
+  client.send(openFrame(1, path, ['matrixkv-keyspace', 'k']), requestFrame(1));
+  await eventually('it has begun', () => client.of(FRAME.data, 1).length > 0);
+  for (let seconds = 0; seconds < 80; seconds += 20) {
+    client.send(...[0, 1].map((id) => frame(FRAME.windowUpdate, id, uint32s(32 * 1024))));
+    await client.settle();
+    await world.cluster.run(20_000);
+  }
+  assert.equal(admission.watchers, 1);
+  await eventually('it ends without a reader', () => admission.watchers === 0, 10_000);
 });

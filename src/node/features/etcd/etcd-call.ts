@@ -47,6 +47,8 @@ export interface UnaryEtcdCall extends EtcdCall {
 export interface ResponseSink<Response> {
   /** See `ReadBudget.pieceBytes`. */
   readonly pieceBytes?: number | undefined;
+  /** Grows whenever a part of a response leaves, if the protocol reports that. */
+  readonly progress?: number | undefined;
   /**
    * Undefined if the client and the memory budget can take more responses. Otherwise it resolves
    * when they can, or when the call is aborted.

@@ -2,7 +2,7 @@
 // revision from the leader as fast as the client takes them, and writes etcd's file from them.
 
 import { EtcdSnapshotWriter } from '../../../../lib/etcd-snapshot/snapshot-writer.ts';
-import { afterSilence, type Clock } from '../../../../lib/kernel/clock.ts';
+import { afterSilence, type Clock, type Timer } from '../../../../lib/kernel/clock.ts';
 import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import {
   RangeRequest_SortOrder,
@@ -34,7 +34,7 @@ const ALL_BY_REVISION = rangeRequest({
 });
 /** Per keyspace and node. A snapshot holds all leases and a page outside the memory budget. */
 const SNAPSHOTS_MAX = 2;
-/** How long a client may stall. The leader's safe point for the revision lasts no longer. */
+/** How long a client may read nothing. The leader's safe point lasts as long after each page. */
 const STALL_MS_MAX = 60_000;
 /** The timeout is long because a leader sorts all keys for the first page that it serves. */
 const PAGE_MS_MAX = 300_000;
@@ -127,8 +127,12 @@ async function untilReady({ clock, call, sink }: Stream): Promise<void> {
   if (ready !== undefined) {
     await new Promise<void>((resolve, reject) => {
       const text = 'The client has not read the snapshot for a minute';
-      const giveUp = (): void => reject(new EtcdError(CODE.unavailable, text));
-      const timer = afterSilence(clock, STALL_MS_MAX, giveUp);
+      const wait = (progress = sink.progress): Timer =>
+        afterSilence(clock, STALL_MS_MAX, () => {
+          if (sink.progress === progress) reject(new EtcdError(CODE.unavailable, text));
+          else timer = wait();
+        });
+      let timer = wait();
       void ready.then(() => timer.cancel()).then(resolve);
     });
   }

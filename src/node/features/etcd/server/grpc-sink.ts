@@ -31,6 +31,7 @@ const EXCESS_BYTES_MAX = 128 * 1024 * 1024;
 export class GrpcSink implements ResponseSink<object> {
   /** The bytes that `sendLarge` has written. */
   largeBytes = 0;
+  progress = 0;
   readonly #options: GrpcSinkOptions;
   readonly #queue: SinkQueue;
   #ready: PromiseWithResolvers<void> | undefined;
@@ -52,7 +53,10 @@ export class GrpcSink implements ResponseSink<object> {
     const { sinkQueues, account } = options;
     this.#queue = sinkQueues.get(account) ?? new SinkQueue(account);
     sinkQueues.set(account, this.#queue);
-    options.writer.onProgress = () => this.#resume();
+    options.writer.onProgress = () => {
+      this.progress += 1;
+      this.#resume();
+    };
   }
 
   get pieceBytes(): number | undefined {

@@ -31,3 +31,17 @@ test('a renewal that its client gives up on is a failure, and a waiting lock is 
   assert.deepEqual(await abandon(Lease.methods.leaseKeepAlive), ['UNAVAILABLE']);
   assert.deepEqual(await abandon(Lock.methods.lock), ['CANCELLED']);
 });
+
+test('a method sees the current piece size and progress of its sink', async () => {
+  const sink = { pieceBytes: 1, progress: 1 };
+  const run = async (_: unknown, metered: ResponseSink<object>) => {
+    Object.assign(sink, { pieceBytes: 2, progress: 3 });
+    assert.deepEqual([metered.pieceBytes, metered.progress], [2, 3]);
+  };
+  const stream = new StreamMeter({
+    clock: new SystemClock(),
+    meter: { finished() {}, rejected() {} },
+    method: { service: '', method: Lock.methods.lock, paths: [], kind: 'stream', run },
+  });
+  await stream.run(oneRequest(), sink as ResponseSink<object>, {} as EtcdCall);
+});

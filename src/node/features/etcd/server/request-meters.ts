@@ -79,7 +79,14 @@ export class StreamMeter {
       if (isFirst || this.#renews) this.#waiting.push(clock.now());
       isFirst = false;
     };
-    const metered: ResponseSink<object> = {
+    // The type keeps an optional property of the sink from being forgotten here.
+    const metered: Required<Omit<ResponseSink<object>, 'withBudget'>> = {
+      get pieceBytes() {
+        return sink.pieceBytes;
+      },
+      get progress() {
+        return sink.progress;
+      },
       ready: () => sink.ready(),
       send: (response) => {
         sink.send(response);
