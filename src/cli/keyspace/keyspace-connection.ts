@@ -6,6 +6,7 @@ import { SystemClock, sleep } from '../../lib/kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../lib/kernel/errors.ts';
 import {
   KV,
+  type RangeRequestInit,
   Watch,
   type WatchRequestInit,
   type WatchResponse,
@@ -20,7 +21,8 @@ import { trustOnly } from '../../lib/wire/tcp/server-trust.ts';
 import { headersFor } from '../../node/features/etcd/select-keyspace.ts';
 import { usageError } from '../exit-codes.ts';
 import { isHttps, type Target, unreachableError } from '../http/endpoints.ts';
-import { RESPONSE_BYTES_MAX } from './range-pages.ts';
+import type { Page } from './copy/copy.ts';
+import { type RangeQuery, RESPONSE_BYTES_MAX, rangePages } from './range-pages.ts';
 
 export interface ConnectionOptions extends Target {
   readonly keyspace: string;
@@ -97,6 +99,11 @@ export class KeyspaceConnection implements Disposable {
       }
       await sleep(this.#clock, ROUND_PAUSE_MS);
     }
+  }
+
+  pages(query: RangeQuery): AsyncGenerator<Page> {
+    const read = (request: RangeRequestInit) => this.call(KV.methods.range, request);
+    return rangePages({ read, clock: this.#clock, timeoutMs: this.#options.timeoutMs }, query);
   }
 
   /** Opens a stream on the next node. It fails if a response is later than expected. */

@@ -10,7 +10,7 @@ import type { Changes, Keys, Put, PutResults, StoredKey } from '../keys.ts';
 import { type ConnectionOptions, KeyspaceConnection } from './keyspace-connection.ts';
 import { type WatchQuery, watchKeyspace } from './keyspace-watch.ts';
 import { deleteKey, type KeyPut, type KeyWrite, putKey } from './keyspace-writes.ts';
-import { etcdRangeOf, type RangeQuery, rangePages, ZERO } from './range-pages.ts';
+import { etcdRangeOf, type RangeQuery, ZERO } from './range-pages.ts';
 
 const ABSENT = {
   target: Compare_CompareTarget.VERSION,
@@ -62,8 +62,7 @@ export class KeyspaceKeys implements Keys, Disposable {
 
   /** Reads all pages at the same revision. */
   async *scan(query: RangeQuery): AsyncGenerator<StoredKey> {
-    const pages = rangePages((request) => this.#connection.call(KV.methods.range, request), query);
-    for await (const { keys } of pages) yield* keys.map(toStoredKey);
+    for await (const { keys } of this.#connection.pages(query)) yield* keys.map(toStoredKey);
   }
 
   /** The keys must be distinct, and have no TTL. */

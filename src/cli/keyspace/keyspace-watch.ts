@@ -17,7 +17,7 @@ import { invalid, MatrixError } from '../../lib/kernel/errors.ts';
 import { KV, type WatchResponse } from '../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { Change, Changes } from '../keys.ts';
 import { type KeyspaceConnection, TRANSIENT } from './keyspace-connection.ts';
-import { etcdRangeOf, rangePages } from './range-pages.ts';
+import { etcdRangeOf } from './range-pages.ts';
 
 export interface WatchQuery {
   readonly keys: WatchedRange;
@@ -42,8 +42,7 @@ export async function* watchKeyspace(
     throw invalid('--token is not a revision of this keyspace: use the token of an earlier watch');
   let revision = Number(token ?? newest);
   if (initial === true && token === undefined) {
-    const query = { ...range, revision };
-    for await (const page of rangePages((one) => connection.call(KV.methods.range, one), query)) {
+    for await (const page of connection.pages({ ...range, revision })) {
       signal.throwIfAborted();
       yield { events: page.keys.map((one) => toChange(one, true)), token: undefined };
     }

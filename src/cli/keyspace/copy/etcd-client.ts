@@ -5,7 +5,7 @@ import { HIGHEST_REQUEST_LIMITS } from '../../../lib/api/keyspace/request-limits
 import { HASH_BYTES } from '../../../lib/etcd-snapshot/etcd-schema.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { type KeyRange, utf8 } from '../../../lib/kernel/bytes.ts';
-import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { SystemClock, sleep } from '../../../lib/kernel/clock.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
 import { type ErrorCode, hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import {
@@ -15,6 +15,7 @@ import {
   Lease,
   Maintenance,
   type Member,
+  type RangeRequestInit,
   type TxnRequestInit,
   type TxnResponse,
   Watch,
@@ -28,7 +29,7 @@ import {
 } from '../../../lib/wire/grpc/unary-channel.ts';
 import { headersFor } from '../../../node/features/etcd/select-keyspace.ts';
 import { CliError } from '../../exit-codes.ts';
-import { RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
+import { type RangeQuery, RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
 import type { Page, Server, SourceSummary } from './copy.ts';
 import { type EtcdTarget, etcdctlFlagsOf, type Login } from './etcd-target.ts';
 
@@ -42,6 +43,10 @@ const PROBED_KEY = utf8('matrixkv/read-only-probe');
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 /** As in etcd's Go client. Each change of a user or role outdates all JWT tokens. */
 const LOGINS_PER_CALL_MAX = 100;
+/** The calls that are repeated after `leader changed` and its like, as in etcd's Go client. */
+const REPEATABLE = /^(?:Range|MemberList|Lease\w+|Authenticate|AuthStatus|UserList|RoleList)$/;
+const ATTEMPTS_MAX = 100;
+const RETRY_MS = 25;
 /** etcd 3.4 has no code for this, and other words. */
 const OLD_REVISION = /revision (of auth store|in header) is old/;
 const NOT_LOGGED_IN = /invalid auth token|user name is empty/;
@@ -51,6 +56,7 @@ export class EtcdClient implements Server, Disposable {
   readonly #target: EtcdTarget;
   readonly #timeoutMs: number;
   readonly #channel: EtcdChannel;
+  readonly #clock = new SystemClock();
   /** Tried in this order. */
   #logins: readonly Login[];
   #token: Promise<string> | undefined;
@@ -99,13 +105,12 @@ export class EtcdClient implements Server, Disposable {
 
   /** Reads the newest revision unless one is given. Fails with HISTORY_GONE if it is compacted. */
   pages(revision = 0): AsyncGenerator<Page> {
-    return rangePages((request) => this.#call(KV, KV.methods.range, request), { revision });
+    return this.#pages({ revision });
   }
 
   /** Like `pages`, but reads each page at the newest revision. */
   newestPages(range?: KeyRange): AsyncGenerator<Page> {
-    const query = { ...range, followsWrites: true };
-    return rangePages((request) => this.#call(KV, KV.methods.range, request), query);
+    return this.#pages({ ...range, followsWrites: true });
   }
 
   async revision(): Promise<number> {
@@ -286,12 +291,36 @@ export class EtcdClient implements Server, Disposable {
     this.#channel.close();
   }
 
+  #pages(query: RangeQuery): AsyncGenerator<Page> {
+    const read = (request: RangeRequestInit) => this.#call(KV, KV.methods.range, request);
+    return rangePages({ read, clock: this.#clock, timeoutMs: this.#timeoutMs }, query);
+  }
+
   #call<Init, Response>(
     { typeName: service }: { readonly typeName: string },
     method: UnaryMethod<Init, Response>,
     request: NoInfer<Init>,
   ): Promise<Response> {
-    return this.#run(method, (call) => this.#channel.call(method, { ...call, service, request }));
+    return this.#run(method, (call) => this.#send(method, { ...call, service, request }));
+  }
+
+  /** A lost connection is not retried, so that the caller can use another endpoint. */
+  async #send<Init, Response>(
+    method: UnaryMethod<Init, Response>,
+    call: UnaryCall<Init>,
+  ): Promise<Response> {
+    const deadline = this.#clock.now() + call.timeoutMs;
+    for (let attempts = 1; ; attempts += 1) {
+      try {
+        return await this.#channel.call(method, call);
+      } catch (error) {
+        const { code, text } = MatrixError.from(error);
+        const isTransient = code === 'UNAVAILABLE' && text.startsWith('etcdserver: ');
+        const isOver = attempts === ATTEMPTS_MAX || this.#clock.now() >= deadline;
+        if (!isTransient || isOver || !REPEATABLE.test(method.name)) throw error;
+      }
+      await sleep(this.#clock, RETRY_MS);
+    }
   }
 
   /** Logs in again wherever etcd's Go client does (`shouldRefreshToken`). */
@@ -352,7 +381,7 @@ export class EtcdClient implements Server, Disposable {
     for (const request of this.#logins) {
       const call = { service: Auth.typeName, request, headers, timeoutMs: this.#timeoutMs };
       try {
-        return (await this.#channel.call(Auth.methods.authenticate, call)).token;
+        return (await this.#send(Auth.methods.authenticate, call)).token;
       } catch (error) {
         if (/authentication is not enabled/.test(messageOf(error))) break;
         if (request === user || !WRONG_LOGIN.test(messageOf(error))) throw error;
