@@ -25,7 +25,11 @@ const ETCD_NEEDS: Readonly<Record<string, Step['needs']>> = {
   vault: [MICROMAMBA],
   snapshots: [GO, MICROMAMBA],
   smoke: [PYTHON, need('mvn --version', 'Maven or its JDK is missing')],
-  patroni: [PYTHON, need('test -x "$(pg_config --bindir)/postgres"', 'PostgreSQL is missing')],
+  patroni: [
+    PYTHON,
+    MICROMAMBA,
+    need('test -x "$(pg_config --bindir)/postgres"', 'PostgreSQL is missing'),
+  ],
 };
 
 const GATE: readonly Step[] = [

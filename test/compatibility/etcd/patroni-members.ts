@@ -12,7 +12,7 @@ import { call } from '../../harness/http-calls.ts';
 import { kill, startCommand } from '../../harness/started-processes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 import { until } from '../../harness/until.ts';
-import { findPython, need, pipInstall, run } from './programs.ts';
+import { condaInstall, need, pipInstall, run } from './programs.ts';
 
 /** The shortest TTL that Patroni accepts for the leader key. */
 export const TTL_SECONDS = 20;
@@ -42,13 +42,15 @@ export async function installPatroni(t: TestContext): Promise<StartMember> {
   process.chdir(tmpdir());
   const programs = await need("PostgreSQL's pg_config", ['pg_config', '--bindir']);
   await need('the PostgreSQL server', [...AS_USER, join(programs, 'postgres'), '--version']);
-  const python = await findPython(AS_USER);
   const directory = await makeDirectory();
   const members: Member[] = [];
   t.after(async () => {
     await Promise.all(members.map((member) => member.crash()));
     await removeDirectory(directory);
   });
+  // Root's own Python may be in its home directory, which the user nobody cannot read.
+  const conda = { name: 'python', version: '3.15', directory: join(directory, 'conda') };
+  const python = await condaInstall(conda);
   const packages = { python, directory: join(directory, 'python'), requirements: REQUIREMENTS };
   const environment = { ...(await pipInstall(packages)), HOME: directory };
   const password = randomUUID();

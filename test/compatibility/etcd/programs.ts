@@ -50,10 +50,3 @@ export async function condaInstall(options: {
   await run(['micromamba', 'create', ...flags, `${name}=${version}`]);
   return join(directory, 'bin', name);
 }
-
-/** The path of the interpreter that is found after the command prefix, such as another user's. */
-export async function findPython(prefix: readonly string[] = []): Promise<string> {
-  const script = 'import sys; assert sys.version_info >= (3, 11); print(sys.executable)';
-  // `env` searches the path with the permissions that the prefix has left.
-  return await need('Python 3.11 or newer', [...prefix, 'env', 'python3', '-c', script]);
-}

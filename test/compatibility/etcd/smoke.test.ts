@@ -6,10 +6,11 @@ import { after, test } from 'node:test';
 import { onEachRoute } from '../../grpc/proxies.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
 import { createKeyspace, startCluster } from './cluster.ts';
-import { findPython, need, pipInstall, run } from './programs.ts';
+import { need, pipInstall, run } from './programs.ts';
 
 const SMOKE = join(import.meta.dirname, 'smoke');
-const BUILD_CLASSPATH = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath';
+const PRINT_PYTHON = 'import sys; assert sys.version_info >= (3, 15); print(sys.executable)';
+const BUILD_CLASSPATH = 'org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath';
 /** It includes the first download. */
 const OPTIONS = { timeout: 600_000 };
 const directory = await makeDirectory();
@@ -19,7 +20,7 @@ const [endpoint = ''] = endpoints;
 await createKeyspace(endpoints, 'default');
 
 test('the clients for Python work', OPTIONS, async (t) => {
-  const python = await findPython();
+  const python = await need('Python 3.15 or newer', ['python3', '-c', PRINT_PYTHON]);
   const requirements = join(SMOKE, 'requirements.txt');
   const installed = await pipInstall({ python, directory: join(directory, 'pip'), requirements });
   // Optimization would remove the assertions.
@@ -32,11 +33,11 @@ test('the clients for Python work', OPTIONS, async (t) => {
 });
 
 test('jetcd for Java works', OPTIONS, async (t) => {
-  await need('a JDK 17 or newer', ['javac', '--release', '17', '--version']);
+  await need('a JDK 25 or newer', ['javac', '--release', '25', '--version']);
   await need('Maven', ['mvn', '--version']);
   const classpath = join(directory, 'classpath');
   const flags = ['--batch-mode', '--quiet', `--file=${join(SMOKE, 'pom.xml')}`];
-  await run(['mvn', ...flags, BUILD_CLASSPATH, `-Dmdep.outputFile=${classpath}`]);
+  await run(['mvn', ...flags, 'validate', BUILD_CLASSPATH, `-Dmdep.outputFile=${classpath}`]);
   const java = ['java', '--class-path', `@${classpath}`, join(SMOKE, 'SmokeJetcd.java')];
   await onEachRoute(t, endpoint, (url) => run([...java, url]));
 });

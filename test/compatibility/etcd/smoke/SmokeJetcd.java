@@ -17,128 +17,122 @@ import io.etcd.jetcd.options.PutOption;
 import io.etcd.jetcd.options.WatchOption;
 import io.etcd.jetcd.support.Observers;
 import io.etcd.jetcd.watch.WatchEvent;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.LinkedBlockingQueue;
 
-public class SmokeJetcd {
-  static final long WAIT_SECONDS = 60;
-  static Client client;
-  static KV kv;
+final long WAIT_SECONDS = 60;
+Client client;
+KV kv;
 
-  public static void main(String[] args) throws Exception {
-    try (Client opened = Client.builder().endpoints(args[0]).namespace(bytes("jetcd/")).build()) {
-      client = opened;
-      kv = client.getKVClient();
-      keys();
-      largeValues();
-      transactions();
-      watches();
-      leases();
-      locks();
-      errors();
-    }
+void main(String[] args) throws Exception {
+  try (Client opened = Client.builder().endpoints(args[0]).namespace(bytes("jetcd/")).build()) {
+    client = opened;
+    kv = client.getKVClient();
+    keys();
+    largeValues();
+    transactions();
+    watches();
+    leases();
+    locks();
+    errors();
   }
+}
 
-  static void keys() throws Exception {
-    put("kv/a", "1");
-    put("kv/b", "2");
-    put("kv0", "outside");
-    expect(bytes("1"), await(kv.get(bytes("kv/a"))).getKvs().get(0).getValue());
-    expect(0L, await(kv.get(bytes("missing"))).getCount());
-    expect(List.of("1", "2"), valuesUnder("kv/"));
-  }
+void keys() throws Exception {
+  put("kv/a", "1");
+  put("kv/b", "2");
+  put("kv0", "outside");
+  expect(bytes("1"), await(kv.get(bytes("kv/a"))).getKvs().getFirst().getValue());
+  expect(0L, await(kv.get(bytes("missing"))).getCount());
+  expect(List.of("1", "2"), valuesUnder("kv/"));
+}
 
-  static void largeValues() throws Exception {
-    String value = "0123456789".repeat(130_000);
-    put("large", value);
-    expect(true, valuesUnder("large").equals(List.of(value)));
-  }
+void largeValues() throws Exception {
+  String value = "0123456789".repeat(130_000);
+  put("large", value);
+  expect(true, valuesUnder("large").equals(List.of(value)));
+}
 
-  static void transactions() throws Exception {
-    expect(true, create(bytes("txn")).isSucceeded());
-    TxnResponse second = create(bytes("txn"));
-    expect(false, second.isSucceeded());
-    expect(bytes("first"), second.getGetResponses().get(0).getKvs().get(0).getValue());
-  }
+void transactions() throws Exception {
+  expect(true, create(bytes("txn")).isSucceeded());
+  TxnResponse second = create(bytes("txn"));
+  expect(false, second.isSucceeded());
+  expect(bytes("first"), second.getGetResponses().getFirst().getKvs().getFirst().getValue());
+}
 
-  static void watches() throws Exception {
-    var events = new LinkedBlockingQueue<WatchEvent>();
-    var from = WatchOption.builder().withRevision(put("watched", "1")).build();
-    var watches = client.getWatchClient();
-    try (var watcher = watches.watch(bytes("watched"), from, one -> events.addAll(one.getEvents()))) {
-      expect(bytes("1"), events.poll(WAIT_SECONDS, SECONDS).getKeyValue().getValue());
-      await(kv.delete(bytes("watched")));
-      expect(WatchEvent.EventType.DELETE, events.poll(WAIT_SECONDS, SECONDS).getEventType());
-    }
+void watches() throws Exception {
+  var events = new LinkedBlockingQueue<WatchEvent>();
+  var from = WatchOption.builder().withRevision(put("watched", "1")).build();
+  var watches = client.getWatchClient();
+  try (var _ = watches.watch(bytes("watched"), from, one -> events.addAll(one.getEvents()))) {
+    expect(bytes("1"), events.poll(WAIT_SECONDS, SECONDS).getKeyValue().getValue());
+    await(kv.delete(bytes("watched")));
+    expect(WatchEvent.EventType.DELETE, events.poll(WAIT_SECONDS, SECONDS).getEventType());
   }
+}
 
-  static void leases() throws Exception {
-    long lease = grant();
-    await(kv.put(bytes("leased"), bytes("1"), PutOption.builder().withLeaseId(lease).build()));
-    var leases = client.getLeaseClient();
-    var renewal = new CompletableFuture<LeaseKeepAliveResponse>();
-    try (var keepAlive = leases.keepAlive(lease, Observers.observer(renewal::complete))) {
-      expect(600L, await(renewal).getTTL());
-    }
-    expect(List.of("1"), valuesUnder("leased"));
-    await(leases.revoke(lease));
-    expect(List.of(), valuesUnder("leased"));
+void leases() throws Exception {
+  long lease = grant();
+  await(kv.put(bytes("leased"), bytes("1"), PutOption.builder().withLeaseId(lease).build()));
+  var leases = client.getLeaseClient();
+  var renewal = new CompletableFuture<LeaseKeepAliveResponse>();
+  try (var _ = leases.keepAlive(lease, Observers.observer(renewal::complete))) {
+    expect(600L, await(renewal).getTTL());
   }
+  expect(List.of("1"), valuesUnder("leased"));
+  await(leases.revoke(lease));
+  expect(List.of(), valuesUnder("leased"));
+}
 
-  static void locks() throws Exception {
-    var locks = client.getLockClient();
-    var first = await(locks.lock(bytes("lock"), grant()));
-    var second = locks.lock(bytes("lock"), grant());
-    while (valuesUnder("lock/").size() < 2 && !second.isDone()) Thread.sleep(50);
-    expect(false, second.isDone());
-    await(locks.unlock(first.getKey()));
-    expect(1L, await(kv.get(await(second).getKey())).getCount());
-  }
+void locks() throws Exception {
+  var locks = client.getLockClient();
+  var first = await(locks.lock(bytes("lock"), grant()));
+  var second = locks.lock(bytes("lock"), grant());
+  while (valuesUnder("lock/").size() < 2 && !second.isDone()) Thread.sleep(50);
+  expect(false, second.isDone());
+  await(locks.unlock(first.getKey()));
+  expect(1L, await(kv.get(await(second).getKey())).getCount());
+}
 
-  static void errors() throws Exception {
-    var from = WatchOption.builder().withRevision(put("old", "1")).build();
-    long compacted = put("old", "2");
-    await(kv.compact(compacted));
-    var error = new CompletableFuture<Throwable>();
-    try (var watcher = client.getWatchClient().watch(bytes("old"), from, one -> {}, error::complete)) {
-      expect(compacted, ((CompactedException) await(error)).getCompactedRevision());
-    }
+void errors() throws Exception {
+  var from = WatchOption.builder().withRevision(put("old", "1")).build();
+  long compacted = put("old", "2");
+  await(kv.compact(compacted));
+  var error = new CompletableFuture<Throwable>();
+  try (var _ = client.getWatchClient().watch(bytes("old"), from, _ -> {}, error::complete)) {
+    expect(compacted, ((CompactedException) await(error)).getCompactedRevision());
   }
+}
 
-  static TxnResponse create(ByteSequence key) throws Exception {
-    return await(
-        kv.txn()
-            .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.createRevision(0)))
-            .Then(Op.put(key, bytes("first"), PutOption.DEFAULT))
-            .Else(Op.get(key, GetOption.DEFAULT))
-            .commit());
-  }
+TxnResponse create(ByteSequence key) throws Exception {
+  return await(
+      kv.txn()
+          .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.createRevision(0)))
+          .Then(Op.put(key, bytes("first"), PutOption.DEFAULT))
+          .Else(Op.get(key, GetOption.DEFAULT))
+          .commit());
+}
 
-  /** Returns the revision. */
-  static long put(String key, String value) throws Exception {
-    return await(kv.put(bytes(key), bytes(value))).getHeader().getRevision();
-  }
+/** Returns the revision. */
+long put(String key, String value) throws Exception {
+  return await(kv.put(bytes(key), bytes(value))).getHeader().getRevision();
+}
 
-  static List<String> valuesUnder(String prefix) throws Exception {
-    var found = await(kv.get(bytes(prefix), GetOption.builder().isPrefix(true).build()));
-    return found.getKvs().stream().map(one -> one.getValue().toString(UTF_8)).toList();
-  }
+List<String> valuesUnder(String prefix) throws Exception {
+  var found = await(kv.get(bytes(prefix), GetOption.builder().isPrefix(true).build()));
+  return found.getKvs().stream().map(one -> one.getValue().toString(UTF_8)).toList();
+}
 
-  static long grant() throws Exception {
-    return await(client.getLeaseClient().grant(600)).getID();
-  }
+long grant() throws Exception {
+  return await(client.getLeaseClient().grant(600)).getID();
+}
 
-  static <T> T await(Future<T> future) throws Exception {
-    return future.get(WAIT_SECONDS, SECONDS);
-  }
+<T> T await(Future<T> future) throws Exception {
+  return future.get(WAIT_SECONDS, SECONDS);
+}
 
-  static ByteSequence bytes(String text) {
-    return ByteSequence.from(text, UTF_8);
-  }
+ByteSequence bytes(String text) {
+  return ByteSequence.from(text, UTF_8);
+}
 
-  static void expect(Object expected, Object actual) {
-    if (!expected.equals(actual)) throw new AssertionError("Got " + actual + ", expected " + expected);
-  }
+void expect(Object expected, Object actual) {
+  if (!expected.equals(actual)) throw new AssertionError("Got " + actual + ", expected " + expected);
 }
