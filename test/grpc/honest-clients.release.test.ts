@@ -13,16 +13,21 @@ import {
   RawClient,
   requestFrame,
 } from '../../src/lib/grpc-server/testing/raw-client.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../src/lib/kernel/clock.ts';
 import { KV, Watch } from '../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { UnaryChannel } from '../../src/lib/wire/grpc/unary-channel.ts';
 import { createKeyspace } from '../compatibility/etcd/cluster.ts';
 import { PlainNodes } from '../harness/plain-nodes.ts';
+import { findProgram } from '../harness/programs.ts';
+import { startCommand } from '../harness/started-processes.ts';
+import { until } from '../harness/until.ts';
 
 const MIB = 2 ** 20;
 const CALL = { service: KV.typeName, headers: {}, timeoutMs: 300_000 };
 const key = utf8('key');
+const logins = findProgram('etcd-logins');
 
 const nodes = await PlainNodes.prepare({ nodes: 1 });
 after(() => nodes.close());
@@ -113,4 +118,25 @@ test('a list of 8 MiB arrives through a link of 2 Mbit/s with full buffers', asy
   await client.settle();
   const bytes = client.of(FRAME.data, 1).reduce((sum, { payload }) => sum + payload.length, 0);
   assert.deepEqual([bytes > 8 * MIB, client.hasEnded], [true, false]);
+});
+
+test("the Go client's watches outlast the logins after a restart", {
+  skip: logins.skip,
+}, async (t) => {
+  const own = await PlainNodes.prepare({ nodes: 1 });
+  t.after(() => own.close());
+  await own.start(0);
+  await own.untilReady([0], 120_000);
+  await createKeyspace(own.urls(), 'default');
+  const clients = startCommand([must(logins.path, 'The program was found'), own.url(0)]);
+  t.after(() => clients.signal('SIGKILL'));
+  await until({ what: 'all clients watch', withinMs: 300_000 }, async () => {
+    assert.ok(clients.isRunning(), clients.output());
+    return clients.output().includes('watching') ? '' : 'they log in';
+  });
+  await own.kill(0);
+  await own.start(0);
+  await own.untilReady([0], 120_000);
+  clients.type('\n');
+  assert.equal((await clients.ended).code, 0, clients.output().slice(-2000));
 });
