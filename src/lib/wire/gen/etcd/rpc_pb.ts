@@ -33,33 +33,27 @@ export type AlarmType = (typeof AlarmType)[keyof typeof AlarmType] | UnknownEnum
 
 export const RangeRequest_SortOrder = { NONE: 0, ASCEND: 1, DESCEND: 2 } as const;
 export type RangeRequest_SortOrder =
-  | (typeof RangeRequest_SortOrder)[keyof typeof RangeRequest_SortOrder]
-  | UnknownEnum;
+  (typeof RangeRequest_SortOrder)[keyof typeof RangeRequest_SortOrder] | UnknownEnum;
 
 export const RangeRequest_SortTarget = { KEY: 0, VERSION: 1, CREATE: 2, MOD: 3, VALUE: 4 } as const;
 export type RangeRequest_SortTarget =
-  | (typeof RangeRequest_SortTarget)[keyof typeof RangeRequest_SortTarget]
-  | UnknownEnum;
+  (typeof RangeRequest_SortTarget)[keyof typeof RangeRequest_SortTarget] | UnknownEnum;
 
 export const Compare_CompareResult = { EQUAL: 0, GREATER: 1, LESS: 2, NOT_EQUAL: 3 } as const;
 export type Compare_CompareResult =
-  | (typeof Compare_CompareResult)[keyof typeof Compare_CompareResult]
-  | UnknownEnum;
+  (typeof Compare_CompareResult)[keyof typeof Compare_CompareResult] | UnknownEnum;
 
 export const Compare_CompareTarget = { VERSION: 0, CREATE: 1, MOD: 2, VALUE: 3, LEASE: 4 } as const;
 export type Compare_CompareTarget =
-  | (typeof Compare_CompareTarget)[keyof typeof Compare_CompareTarget]
-  | UnknownEnum;
+  (typeof Compare_CompareTarget)[keyof typeof Compare_CompareTarget] | UnknownEnum;
 
 export const WatchCreateRequest_FilterType = { NOPUT: 0, NODELETE: 1 } as const;
 export type WatchCreateRequest_FilterType =
-  | (typeof WatchCreateRequest_FilterType)[keyof typeof WatchCreateRequest_FilterType]
-  | UnknownEnum;
+  (typeof WatchCreateRequest_FilterType)[keyof typeof WatchCreateRequest_FilterType] | UnknownEnum;
 
 export const AlarmRequest_AlarmAction = { GET: 0, ACTIVATE: 1, DEACTIVATE: 2 } as const;
 export type AlarmRequest_AlarmAction =
-  | (typeof AlarmRequest_AlarmAction)[keyof typeof AlarmRequest_AlarmAction]
-  | UnknownEnum;
+  (typeof AlarmRequest_AlarmAction)[keyof typeof AlarmRequest_AlarmAction] | UnknownEnum;
 
 export interface ResponseHeader {
   clusterId: bigint;

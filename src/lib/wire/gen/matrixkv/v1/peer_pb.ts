@@ -224,8 +224,7 @@ export const ReplicaHashResponse_State = {
   DONE: 3,
 } as const;
 export type ReplicaHashResponse_State =
-  | (typeof ReplicaHashResponse_State)[keyof typeof ReplicaHashResponse_State]
-  | UnknownEnum;
+  (typeof ReplicaHashResponse_State)[keyof typeof ReplicaHashResponse_State] | UnknownEnum;
 
 export interface PeerRequest {
   request:
