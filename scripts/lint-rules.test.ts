@@ -25,7 +25,6 @@ const CASES: readonly (readonly [string, string, string?])[] = [
   ['src/client/timeout.ts', 'AbortSignal.timeout(5);', PROPERTIES],
   ['src/node/core/store/random.ts', 'Math.random();', PROPERTIES],
   ['src/node/core/shard/locale.ts', 'a.localeCompare(b);', PROPERTIES],
-  ['src/node/features/etcd/peer.ts', 'socket.getPeerX509Certificate?.();', PROPERTIES],
   ['src/node/config/environment.ts', 'run(process.env);', 'noProcessGlobal'],
   ['src/node/core/store/print.ts', "console.log('a');", 'noConsole'],
   ['src/node/core/store/read.ts', 'export const a = () => readFileSync(b);', 'noSyncMethods'],

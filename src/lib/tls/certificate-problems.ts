@@ -5,7 +5,7 @@ import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { formatTime, parseTime } from '../kernel/clock.ts';
 import { alternativeNames } from './identity.ts';
-import { isAnchoredIn, presentedCertificate, presentedChain } from './presented-chain.ts';
+import { isAnchoredIn, presentedChain } from './presented-chain.ts';
 
 const UNKNOWN_AUTHORITY: readonly string[] = [
   'UNABLE_TO_GET_ISSUER_CERT',
@@ -30,7 +30,7 @@ export function verificationProblem(
   socket: TLSSocket,
   { wallMs, authorityAdvice }: { readonly wallMs: number; readonly authorityAdvice: string },
 ): string | undefined {
-  const certificate = presentedCertificate(socket);
+  const certificate = socket.getPeerX509Certificate();
   // Checked first, because Node marks a resumed session without a certificate as authorized.
   if (certificate === undefined) return 'No certificate was presented';
   if (socket.authorized) return dateProblem(certificate, wallMs);

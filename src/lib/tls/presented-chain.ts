@@ -6,16 +6,6 @@ import { isSignedBy } from './pem.ts';
 
 const CHAIN_LENGTH_MAX = 8;
 
-export interface PresentingSocket {
-  getPeerCertificate?(): { readonly raw?: Buffer } | null;
-}
-
-/** Avoids `getPeerX509Certificate`, which in Node 20 removes the peer's chain and leaks it. */
-export function presentedCertificate(socket: PresentingSocket): X509Certificate | undefined {
-  const raw = socket.getPeerCertificate?.()?.raw;
-  return raw === undefined ? undefined : new X509Certificate(raw);
-}
-
 /**
  * The other end's certificate, followed by its signers. Empty if it has presented none. Only the
  * certificate itself is listed unless OpenSSL has verified it.

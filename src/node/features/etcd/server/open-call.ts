@@ -14,10 +14,6 @@ import { TOKEN_LENGTH_MAX } from '../../../../lib/kernel/bearer-token.ts';
 import { type Clock, parseTime } from '../../../../lib/kernel/clock.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { type Certificate, commonNameOf } from '../../../../lib/tls/client-authority.ts';
-import {
-  type PresentingSocket,
-  presentedCertificate,
-} from '../../../../lib/tls/presented-chain.ts';
 import { type Headers, headerOf } from '../../../server/routes/route.ts';
 import { optionalIdentity, tokenIdentity } from '../auth/identities.ts';
 import { identityOf, TenantCredentials } from '../auth/tenant-credentials.ts';
@@ -43,7 +39,8 @@ export interface CallOpenerOptions {
   readonly boundKeyspaces?: ReadonlyMap<number, string | undefined> | undefined;
 }
 
-export interface EtcdSocket extends ClientSocket, PresentingSocket {
+export interface EtcdSocket extends ClientSocket {
+  getPeerX509Certificate?(): Certificate | undefined;
   readonly localAddress?: string | undefined;
   readonly localPort?: number | undefined;
 }
@@ -233,7 +230,7 @@ export class CallOpener {
       const { access, boundKeyspaces } = this.#options;
       const { localAddress = '', localPort = 0 } = socket;
       const client = access.connectionOf(socket);
-      const certificate = access.isEnabled ? presentedCertificate(socket) : undefined;
+      const certificate = access.isEnabled ? socket.getPeerX509Certificate?.() : undefined;
       connection = {
         client,
         tenants: access.isEnabled ? new TenantCredentials({ ...this.#options, client }) : undefined,
