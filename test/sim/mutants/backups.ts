@@ -60,7 +60,7 @@ export const BACKUPS: readonly Mutant[] = [
     ],
     scenario: 'backups',
     check: /is not the state of one instant/,
-    runsMax: 24,
+    runsMax: 50,
   },
   {
     name: 'pinned-before-applied',

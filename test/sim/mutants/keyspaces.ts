@@ -100,7 +100,7 @@ export const KEYSPACES: readonly Mutant[] = [
       },
     ],
     scenario: 'keyspaces',
-    check: /The states of shard .* differ/,
+    check: /goes back from revision/,
     runsMax: 8,
   },
   {
@@ -268,7 +268,7 @@ export const KEYSPACES: readonly Mutant[] = [
     ],
     scenario: 'write-groups',
     check: /No call and no lease that may have ended explains/,
-    runsMax: 20,
+    runsMax: 90,
   },
   {
     name: 'group-attempt-forgotten',

@@ -102,7 +102,7 @@ export const STORES: readonly Mutant[] = [
     ],
     scenario: 'early-wipes',
     check: /and now is on disk/,
-    runsMax: 27,
+    runsMax: 9,
   },
   {
     name: 'older-copy-votes',

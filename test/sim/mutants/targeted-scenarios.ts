@@ -355,17 +355,15 @@ const SCENARIOS = {
     ],
     gapMsMax: 3_000,
   },
-  /** A Prophet member loses a disk that only one other member has recorded, and no leader. */
+  /** A Prophet member loses a disk that the other members have recorded, but no leader. */
   'early-wipes': {
     scene: {
       nodes: FOUR,
       keys: 2,
       clients: 2,
       faultsMs: 7_000,
-      faults: [
-        once({ type: 'crash', node: 'three', downMs: 500 }, 0),
-        once({ type: 'mute', node: 'one', forMs: 7_000 }, 300),
-      ],
+      // All founders have started by then, but Prophet may have no leader yet.
+      faults: [once({ type: 'crash', node: 'one', downMs: 5_000 }, 1_250)],
     },
     // Only the first wipe that the cluster can tolerate takes place.
     strikes: [[{ type: 'wipe', node: 'one', downMs: 300 }]],
