@@ -42,7 +42,7 @@ suite('Backups and restores on a control plane', { skip: kube.skip || kubectl.sk
     const s = await open(t);
     await s.untilReason('AllHealthy');
     assert.equal(s.warnings.filter((text) => /restores need a newer CRD/.test(text)).length, 2);
-    assert.equal(s.warnings.filter((text) => /^Keyspaces need a newer CRD/.test(text)).length, 1);
+    assert.equal(s.warnings.filter((text) => /^Keyspaces need a newer CRD/.test(text)).length, 2);
     for (const { plural } of [KINDS.backup, KINDS.restore]) {
       const crd = await readYaml(`crds/${plural}.yaml`);
       await post(plane().server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', crd);
