@@ -45,6 +45,10 @@ export async function takeFirstSteps(project: string): Promise<FirstSteps> {
     const get = await mustRun([node, mkv, 'get', 'greeting', '--endpoint', address]);
     await runAdapterPrograms({ project, address, node: [node] });
     return { local: cluster.output(), client, get };
+  } catch (error) {
+    throw new Error(`The first steps failed. The cluster printed:\n${cluster.output()}`, {
+      cause: error,
+    });
   } finally {
     cluster.signal('SIGINT');
     await cluster.ended;
