@@ -169,7 +169,9 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
       const { keyv, errors } = open('ttl');
       // Keyv 6 drops a TTL that has passed by the time it calls the store.
       const e = version === '5' ? 0.2 : 2000.2;
-      const ttls = { a: 600_000.5, b: 0, c: TTL_MS_MAX * 2, d: Number.POSITIVE_INFINITY, e };
+      // To Keyv 6, a TTL of zero has passed.
+      const b = version === '5' ? 0 : undefined;
+      const ttls = { a: 600_000.5, b, c: TTL_MS_MAX * 2, d: Number.POSITIVE_INFINITY, e };
       await keyv.setMany(Object.entries(ttls).map(([key, ttl]) => ({ key, value: key, ttl })));
       const prefix = `v${version}/ttl:`;
       await until({ what: 'the short TTL has passed', withinMs: 60_000 }, async () =>
