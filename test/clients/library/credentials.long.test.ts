@@ -157,7 +157,7 @@ test('a write whose response was lost before a revocation has an unknown outcome
   const { cluster, createToken, revoke, connect } = await start(1);
   const token = await createToken();
   const kv = connect(token);
-  await cluster.settle(kv.ready());
+  await cluster.settle(kv.get('a'));
   cluster.isCut = ({ to }) => to === 'client';
   const result = kv.put('a', 'applied').catch((error) => error);
   await cluster.run(100);
