@@ -170,7 +170,7 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
       // Keyv 6 drops a TTL that has passed by the time it calls the store.
       const e = version === '5' ? 0.2 : 2000.2;
       // To Keyv 6, a TTL of zero has passed.
-      const b = version === '5' ? 0 : undefined;
+      const b = version === '5' ? 0 : Number.POSITIVE_INFINITY;
       const ttls = { a: 600_000.5, b, c: TTL_MS_MAX * 2, d: Number.POSITIVE_INFINITY, e };
       await keyv.setMany(Object.entries(ttls).map(([key, ttl]) => ({ key, value: key, ttl })));
       const prefix = `v${version}/ttl:`;
