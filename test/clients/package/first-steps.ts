@@ -38,8 +38,8 @@ export async function takeFirstSteps(project: string): Promise<FirstSteps> {
   const cluster = startCommand([node, mkv, 'local', '--nodes', '1', ...place]);
   try {
     await until({ what: 'the cluster is ready', withinMs: START_MS_MAX }, () => {
-      if (!cluster.isRunning()) return `a cluster that runs: ${cluster.output()}`;
-      return cluster.output().includes('Ctrl-C stops the cluster') ? '' : cluster.output();
+      if (!cluster.isRunning()) return 'a cluster that runs';
+      return cluster.output().includes('Ctrl-C stops the cluster') ? '' : 'its start message';
     });
     const client = await mustRun([node, program, address]);
     const get = await mustRun([node, mkv, 'get', 'greeting', '--endpoint', address]);
