@@ -1,28 +1,27 @@
 // The certificates of the other end of a connection, for checking them again after ca.crt changes.
 
-import { X509Certificate } from 'node:crypto';
-import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import type { X509Certificate } from 'node:crypto';
+import type { TLSSocket } from 'node:tls';
 import { isSignedBy } from './pem.ts';
 
-const CHAIN_LENGTH_MAX = 8;
+const SIGNERS_MAX = 8;
 
 /**
- * The other end's certificate, followed by its signers. Empty if it has presented none. Only the
- * certificate itself is listed unless OpenSSL has verified it.
+ * The other end's certificate, followed by the signers that it has sent. Empty if it has presented
+ * none. Only the certificate itself is listed unless OpenSSL has verified it.
  */
 export function presentedChain(socket: TLSSocket): readonly X509Certificate[] {
-  const chain: X509Certificate[] = [];
-  // Node returns an empty object without a certificate, and null for a closed connection.
-  let next: Partial<DetailedPeerCertificate> | null | undefined = socket.getPeerCertificate(
-    socket.authorized,
-  );
-  while (next?.raw !== undefined && chain.length < CHAIN_LENGTH_MAX) {
-    const certificate = new X509Certificate(next.raw);
-    const last = chain.at(-1);
-    // Node links the certificates by their names alone, and a root to itself.
-    if (last !== undefined && (last.raw.equals(next.raw) || !isSignedBy(last, certificate))) break;
-    chain.push(certificate);
-    next = next.issuerCertificate;
+  // `getPeerCertificate` would cost ten times as much, because its result must be parsed again.
+  const own = socket.getPeerX509Certificate();
+  if (own === undefined) return [];
+  // Despite its name, `issuerCertificate` is only the next certificate that was sent.
+  const others: X509Certificate[] = [];
+  for (let next = own.issuerCertificate; next !== undefined; next = next.issuerCertificate)
+    if (socket.authorized && others.length < SIGNERS_MAX) others.push(next);
+  const chain = [own];
+  for (const link of chain) {
+    const at = others.findIndex((one) => isSignedBy(link, one));
+    if (at >= 0) chain.push(...others.splice(at, 1));
   }
   return chain;
 }

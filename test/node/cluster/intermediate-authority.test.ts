@@ -89,6 +89,17 @@ test('a node accepts the peers and clients of its intermediate authority', async
   assert.equal((await present(tls, await team.issue(ADMIN)))[0], 'trusted: true');
 });
 
+test('a client may send its intermediates in any order', async () => {
+  const tls = await openTls(await team.issueWithChain(NODE));
+  const upper = await TestAuthority.inHierarchy('upper', { parent: team });
+  const lower = await TestAuthority.inHierarchy('lower', { parent: upper });
+  const files = await lower.issue(ADMIN);
+  for (const signers of [lower.cert + upper.cert, sibling.cert + upper.cert + lower.cert]) {
+    const [asClient] = await present(tls, { ...files, cert: files.cert + signers });
+    assert.equal(asClient, 'trusted: true');
+  }
+});
+
 test('a node rejects the certificates of the root and of its other authorities', async () => {
   const tls = await openTls(await team.issueWithChain(NODE));
   const files = await sibling.issueWithChain(NODE);
