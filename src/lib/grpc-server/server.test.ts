@@ -27,7 +27,6 @@ const HOUR_MS = 3_600_000;
 /** `Hold` leaves its calls to the test, and `Echo` returns the bytes that it gets. */
 async function serve(t: TestContext, anonymous?: AnonymousLimiter) {
   const clock = new ManualClock();
-  clock.soon = (callback) => void setImmediate(callback);
   const { server, port, close } = await startGrpcListener({ clock, anonymous });
   const calls: Call[] = [];
   server.addMethod('test.Test', 'Hold', (call) => calls.push(call));

@@ -90,6 +90,7 @@ export const HTTP2: readonly Target[] = [
 /** Returns what the server has sent. It can write between two turns of the client. */
 async function serve(turns: readonly Buffer[], chunkBytes: number): Promise<string> {
   const clock = new ManualClock();
+  const held = clock.holdSoon();
   const output: Buffer[] = [];
   const socket = new Duplex({
     read: () => {},
@@ -116,7 +117,7 @@ async function serve(turns: readonly Buffer[], chunkBytes: number): Promise<stri
   for (const bytes of [Buffer.concat([PREFACE, frame(FRAME.settings)]), ...turns]) {
     for (let at = 0; at < bytes.length; at += chunkBytes)
       socket.emit('data', bytes.subarray(at, at + chunkBytes));
-    for (const flush of clock.soonCalls.splice(0)) flush();
+    for (const flush of held.splice(0)) flush();
     await setImmediate();
   }
   await once(socket.destroy(), 'close');

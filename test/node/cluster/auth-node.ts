@@ -99,8 +99,6 @@ export async function startAuthNode({
   await writeFile(keysFile, JSON.stringify({ keys: [signer.jwk] }));
   const clock = new ManualClock();
   clock.advance(Date.now());
-  // New TLS connections wait for the next iteration of the event loop.
-  clock.soon = (callback) => void setImmediate(callback);
   const auditLines: Fields[] = [];
   const record = (fields: Fields, message: string): unknown =>
     auditLines.push({ ...fields, message });

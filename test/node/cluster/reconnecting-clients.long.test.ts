@@ -75,6 +75,7 @@ test('cancelled watches leave the queue of those that wait to start', async (t) 
   const { cluster } = await startKeyspaces();
   const { node } = cluster.member('n4');
   const clock = new ManualClock();
+  const held = clock.holdSoon();
   const ports = { clock, observer: NOOP_OBSERVER, ...node.etcd, access: openAccess() };
   const admission = new Admission(limits, ports);
   const listener = await startGrpcListener();
@@ -88,7 +89,7 @@ test('cancelled watches leave the queue of those that wait to start', async (t) 
   client.send(open(4001));
   await client.settle();
   const before = run.mock.callCount();
-  for (const nextIteration of clock.soonCalls.splice(0)) nextIteration();
+  for (const nextIteration of held.splice(0)) nextIteration();
   await setImmediate();
   assert.equal(run.mock.callCount(), before + 1);
 });

@@ -74,12 +74,11 @@ function endAtFirstFrame(link: Link<object>): LinkEvents<unknown> {
 }
 
 /** The timers of its TLS layer run only when the test advances `clock`. */
-async function startNode(mode: 'prefer' | 'require', files = good, holdsIterations = false) {
+async function startNode(mode: 'prefer' | 'require', files = good) {
   const directory = await mkdtemp(join(root, 'node-'));
   await writeTlsDirectory(directory, files);
   const clock = new ManualClock();
   clock.advance(Date.now());
-  if (!holdsIterations) clock.soon = (callback) => system.soon(callback);
   const warnings: string[] = [];
   const warn = (fields: Fields): unknown => warnings.push(String(fields['reason']));
   const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
@@ -427,7 +426,8 @@ test('a stalled handshake is closed at its timeout, and at shutdown', async () =
 });
 
 test('a burst of clients is spread over iterations of the event loop, and delays no peer', async () => {
-  const node = await startNode('require', good, true);
+  const node = await startNode('require');
+  const held = node.clock.holdSoon();
   let connected = 0;
   const open = (): TLSSocket => {
     const socket = connect({ host: '127.0.0.1', port: node.port, ca }, () => {
@@ -437,7 +437,7 @@ test('a burst of clients is spread over iterations of the event loop, and delays
     return socket.on('error', () => {});
   };
   const iterate = (): void => {
-    for (const callback of node.clock.soonCalls.splice(0)) callback();
+    for (const callback of held.splice(0)) callback();
   };
   const clients = Array.from({ length: 40 }, open);
   await eventually('the first clients have connected', () => connected >= 16);

@@ -11,12 +11,13 @@ function frameOf(ids: readonly number[]): Uint8Array {
   return OperateRequest.encode({ operations: ids.map((id) => ({ id })) });
 }
 
-function runTicks({ soonCalls }: ManualClock): void {
-  while (soonCalls.length > 0) soonCalls.shift()?.();
+function runTicks(held: (() => void)[]): void {
+  while (held.length > 0) held.shift()?.();
 }
 
 function startFeed() {
   const clock = new ManualClock();
+  const held = clock.holdSoon();
   const seen = { ids: [] as number[], link: 'open' };
   const feed = new OperationFeed({
     clock,
@@ -28,37 +29,37 @@ function startFeed() {
       destroy: ({ code }) => Object.assign(seen, { link: code }),
     },
   });
-  return { clock, feed, seen };
+  return { held, feed, seen };
 }
 
 test('a feed yields within a long frame and between many short ones, and keeps their order', () => {
   for (const frames of [[frameOf(IDS)], IDS.map((id) => frameOf([id]))]) {
-    const { clock, feed, seen } = startFeed();
+    const { held, feed, seen } = startFeed();
     for (const frame of frames) feed.push(frame);
     feed.end();
     assert.ok(seen.ids.length < COUNT / 2);
     assert.equal(seen.link, 'paused');
-    runTicks(clock);
+    runTicks(held);
     assert.deepEqual(seen, { ids: IDS, link: 'ended' });
   }
 });
 
 test('a paused feed stops within a frame until it is resumed', () => {
-  const { clock, feed, seen } = startFeed();
+  const { held, feed, seen } = startFeed();
   feed.push(frameOf(IDS));
   feed.pause();
-  runTicks(clock);
+  runTicks(held);
   assert.ok(seen.ids.length < COUNT / 2);
   feed.resume();
-  runTicks(clock);
+  runTicks(held);
   assert.deepEqual(seen, { ids: IDS, link: 'open' });
 });
 
 test('a closed feed drops the rest of a frame', () => {
-  const { clock, feed, seen } = startFeed();
+  const { held, feed, seen } = startFeed();
   feed.push(frameOf(IDS));
   feed.close();
-  runTicks(clock);
+  runTicks(held);
   assert.ok(seen.ids.length < COUNT / 2);
 });
 

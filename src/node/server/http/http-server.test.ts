@@ -257,10 +257,11 @@ test('an unexpected error is logged, and returns 500 with an unknown outcome', a
 
 test('a bug is rethrown so that it crashes the process', async () => {
   const clock = new ManualClock();
+  const held = clock.holdSoon();
   const { fetch, kv } = await startTestServer({ clock });
   kv.failure = new AssertionError('Log has a gap');
   assert.equal((await fetch('/v1/kv/a')).status, 500);
-  const [rethrow] = clock.soonCalls;
+  const [rethrow] = held;
   assert.ok(rethrow !== undefined);
   assert.throws(rethrow, kv.failure);
 });

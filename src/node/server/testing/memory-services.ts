@@ -441,7 +441,7 @@ export class MemoryAdmin implements AdminService {
 export class ManualClock implements Clock {
   #now = 1000;
   #alarms: { readonly at: number; readonly ring: () => void }[] = [];
-  readonly soonCalls: (() => void)[] = [];
+  #held: (() => void)[] | undefined;
 
   now(): number {
     return this.#now;
@@ -461,9 +461,15 @@ export class ManualClock implements Clock {
     };
   }
 
-  /** Records the callback for the test, and never runs it. */
   soon(callback: () => void): void {
-    this.soonCalls.push(callback);
+    if (this.#held === undefined) setImmediate(callback);
+    else this.#held.push(callback);
+  }
+
+  /** From now on, `soon` adds its callbacks to the returned list, and the test runs them. */
+  holdSoon(): (() => void)[] {
+    this.#held ??= [];
+    return this.#held;
   }
 
   advance(byMs: number): void {
