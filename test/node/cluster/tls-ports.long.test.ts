@@ -20,6 +20,7 @@ import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NO_ID } from '../../../src/lib/kernel/ids.ts';
 import { type Fields, NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
+import { Pacer } from '../../../src/lib/kernel/pacer.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { CredentialStore } from '../../../src/lib/tls/credential-store.ts';
 import {
@@ -425,7 +426,8 @@ test('a stalled handshake is closed at its timeout, and at shutdown', async () =
   await eventually('the handshakes are closed', () => late.every(({ destroyed }) => destroyed));
 });
 
-test('a burst of clients is spread over iterations of the event loop, and delays no peer', async () => {
+test('a burst of clients is spread over iterations of the event loop, and delays no peer', async (t) => {
+  const run = t.mock.method(Pacer.prototype, 'run');
   const node = await startNode('require');
   const held = node.clock.holdSoon();
   let connected = 0;
@@ -440,6 +442,9 @@ test('a burst of clients is spread over iterations of the event loop, and delays
     for (const callback of held.splice(0)) callback();
   };
   const clients = Array.from({ length: 40 }, open);
+  await eventually('all clients wait', () => run.mock.callCount() === 40);
+  iterate();
+  iterate();
   await eventually('the first clients have connected', () => connected >= 16);
   // A client that resets its connection while it waits must not stop the node.
   const leaving = connectPlain(node.port, '127.0.0.1').on('error', () => {});
@@ -458,6 +463,24 @@ test('a burst of clients is spread over iterations of the event loop, and delays
     iterate();
     return clients.every(({ readableLength }) => readableLength > 0);
   });
+});
+
+test('a probe overtakes the clients that return after a failover', {
+  skip: process.platform !== 'linux' && 'needs a second loopback address',
+}, async () => {
+  const node = await startNode('require');
+  let connected = 0;
+  const open = (localAddress: string): TLSSocket => {
+    const socket = connect({ host: '127.0.0.1', port: node.port, ca, ...{ localAddress } });
+    after(() => socket.destroy());
+    return socket.on('error', () => {}).once('secureConnect', () => (connected += 1));
+  };
+  for (let count = 0; count < 300; count += 1) open('127.0.0.1');
+  const probe = open('127.0.0.2');
+  probe.write('GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  await once(probe, 'data');
+  assert.ok(connected < 150, `The probe has waited for ${connected} clients`);
+  await eventually('all clients have connected', () => connected === 301);
 });
 
 test("the node's own stall does not time out a handshake", async () => {

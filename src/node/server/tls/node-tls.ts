@@ -184,6 +184,9 @@ export class NodeTls implements PeerSecurity {
 
   #accept(socket: Socket, options: DetectOptions & { readonly port: Port }): void {
     const { clock, decide } = options;
+    // Node accepts one connection per iteration of the event loop. With a handshake in each, a
+    // readiness probe would wait for seconds in the kernel's backlog, where it cannot overtake.
+    if (options.port === 'client') this.#pacer.postpone();
     detectProtocol(socket, {
       ...options,
       decide: (protocol) => {
@@ -210,7 +213,8 @@ export class NodeTls implements PeerSecurity {
       return;
     }
     plain.on('error', ignore);
-    this.#pacer.run(() => (plain.destroyed ? options.decide('none', plain) : step()));
+    const job = (): void => (plain.destroyed ? options.decide('none', plain) : step());
+    this.#pacer.run(job, plain.remoteAddress);
   }
 
   #acceptTls(plain: Socket, options: DetectOptions & { readonly port: Port }): void {
