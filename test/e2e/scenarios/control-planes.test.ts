@@ -41,13 +41,16 @@ const PACE_MS = 4_000;
  * The workers offer eight cores, and the requests divide the two real ones. With less, a data pod
  * stalls for seconds when all API servers reconnect to it at once.
  */
-const CPU = { database: '1400m', tenant: '30m', controllers: '15m' };
+const CPU = { database: '1400m', tenant: '30m', controllers: '15m', proxy: '250m' };
 const OUTAGE_MS_MAX = 5_000;
 const MEASURE_MS = 30_000;
 const WAIT = { withinMs: 300_000, pollMs: 3_000 };
 
 test('twenty control planes outlast the loss of a pod and a volume', needsMachines(), (context) =>
   withEvidence(context, async () => {
+    // Without a request, it would take seconds to remove a lost pod from a Service.
+    const proxy = ['daemonset/kube-proxy', '-n', 'kube-system'];
+    await kubectl('set', 'resources', ...proxy, `--requests=cpu=${CPU.proxy}`);
     const host = await readNodeAddress();
     await createDatabase({
       prophetPods: 1,
