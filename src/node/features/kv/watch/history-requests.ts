@@ -24,6 +24,7 @@ import type { LeaderLimits } from '../leader-limits.ts';
 import type { Changes } from '../state/history/history.ts';
 import { type HistoryQuery, historyGone } from '../state/history/history.ts';
 import { type HistoryRecord, sizeOfEvent } from '../state/history/history-records.ts';
+import { HistoryIndexes } from './history-indexes.ts';
 import type { HistoryKeeper } from './history-keeper.ts';
 
 export interface HistoryRequest extends Pick<HistoryQuery, 'bytesMax' | 'isStrict'> {
@@ -89,10 +90,12 @@ const BACKLOG_MAX = 1 / 8;
 export class HistoryRequests {
   readonly #options: HistoryRequestsOptions;
   readonly #waiting = new Map<ShardId, Set<() => void>>();
+  readonly #indexes: HistoryIndexes;
   #isStopped = false;
 
   constructor(options: HistoryRequestsOptions) {
     this.#options = options;
+    this.#indexes = new HistoryIndexes(options.clock);
   }
 
   /** Reads the changes after a position, or fails with HISTORY_GONE. It calls `budget.run`. */
@@ -150,6 +153,7 @@ export class HistoryRequests {
 
   stop(): void {
     this.#isStopped = true;
+    this.#indexes.clear();
     for (const shardId of this.#waiting.keys()) this.wake(shardId);
   }
 
@@ -212,7 +216,9 @@ export class HistoryRequests {
     if (originEnd !== undefined && after < floor) return { ...emptyPage(shard, floor), originEnd };
     if (!history.covers(after)) throw historyGone(range);
     budget?.check();
-    const query = { range, after, upTo, bytesMax, isStrict };
+    // A feed reads each record once, for all its watchers.
+    const index = request.mayOmitValues || this.#isStopped ? undefined : this.#indexes.of(history);
+    const query = { range, after, upTo, bytesMax, isStrict, index };
     const changes = shards.checked(address.shardId, () => history.read(query, flushed));
     budget?.claim(
       changes.records

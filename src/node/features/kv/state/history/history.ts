@@ -13,6 +13,7 @@ import { CorruptRecordError } from '../../../../core/storage/checksum.ts';
 import { historyKey, historyStateKey } from '../../../../core/storage/keys.ts';
 import type { RecordReader, WriteBuffer } from '../../../../core/storage/write-buffer.ts';
 import type { HistoryCommand } from './history-commands.ts';
+import type { HistoryIndex, VisitedRecord } from './history-index.ts';
 import {
   encodeHistoryRecord,
   encodeHistoryState,
@@ -41,6 +42,8 @@ export interface HistoryQuery {
   readonly bytesMax: number;
   /** The read ends before a record that exceeds the size, even if it is the first. */
   readonly isStrict?: boolean | undefined;
+  /** Lets the read skip the records of other keys, and learns of those that it reads. */
+  readonly index?: HistoryIndex | undefined;
 }
 
 export interface Changes {
@@ -183,16 +186,35 @@ export class History {
 
   /** The history must cover `after`. Throws CorruptRecordError. */
   read(query: HistoryQuery, flushed: RecordReader): ReadChanges {
-    const { range, after, upTo, bytesMax, isStrict = false } = query;
+    const { range, after, upTo, bytesMax, isStrict = false, index } = query;
     const records: HistoryRecord[] = [];
+    const { next, bytesMax: historyBytes } = this.#state;
     const first = this.#firstAfter(after, flushed);
-    let [foundBytes, readBytes, count, reached] = [0, 0, 0, after];
+    const gapAt = first < next ? index?.gapsOf(range) : undefined;
+    /** The records before `number` that the index lacks. */
+    const unindexed: VisitedRecord[] = [];
+    let [number, reached, passedBytes] = [first, after, 0];
+    let [foundBytes, readBytes, readCount] = [0, 0, 0];
+    const extendIndex = (): void => {
+      // A watcher that wants most of the records gains nothing from an index.
+      if (records.length < readCount / 2) index?.add(number - unindexed.length, unindexed);
+      unindexed.length = 0;
+    };
     const readUpTo = (position: number): ReadChanges => {
-      const turnover = readBytes / Math.max(1, this.#state.bytesMax);
-      const backlog = (turnover / Math.max(1, count)) * (this.#state.next - first - count);
+      extendIndex();
+      const turnover = passedBytes / Math.max(1, historyBytes);
+      const backlog = (turnover / Math.max(1, number - first)) * (next - number);
       return { records, position, turnover, backlog };
     };
-    for (let number = first; number < this.#state.next; number += 1) {
+    while (number < next) {
+      const gap = gapAt?.(number);
+      if (gap !== undefined && unindexed.length > 0) extendIndex();
+      if (gap !== undefined && gap.count > 0 && gap.position <= upTo) {
+        number += gap.count;
+        passedBytes += gap.bytes;
+        reached = gap.position;
+        continue;
+      }
       const [key, record] = this.#record(number, flushed);
       const { position, events: all } = readHistoryRecord(key, record);
       if (position > upTo) break;
@@ -200,10 +222,14 @@ export class History {
       for (const event of events) foundBytes += sizeOfEvent(event);
       if (isStrict && foundBytes > bytesMax) return readUpTo(reached);
       if (events.length > 0) records.push({ position, events });
+      const bytes = chargeOf(record);
+      if (gap === undefined) unindexed.push({ position, bytes, events: all });
+      number += 1;
       reached = position;
-      readBytes += chargeOf(record);
-      count += 1;
-      const isLong = number - first >= RECORDS_AT_ONCE || readBytes >= BYTES_AT_ONCE;
+      passedBytes += bytes;
+      readBytes += bytes;
+      readCount += 1;
+      const isLong = readCount > RECORDS_AT_ONCE || readBytes >= BYTES_AT_ONCE;
       if (foundBytes >= bytesMax || isLong) return readUpTo(position);
     }
     return readUpTo(Math.min(upTo, this.position));
