@@ -139,7 +139,8 @@ function openOperations(
   const { operate: method } = Operations.methods;
   const request = {
     typeName: method.request.typeName,
-    encode: (bytes: Uint8Array) => bytes,
+    encode: view,
+    encodeInto: view,
     encodeWithHeader: (head: number, bytes: Uint8Array) => [new Uint8Array(head), bytes],
     decode: view,
     decodeRequest: view,

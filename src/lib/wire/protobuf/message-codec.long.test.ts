@@ -27,6 +27,7 @@ import { ScanRequest, ScanResponse } from '../gen/matrixkv/v1/kv_pb.ts';
 import { StoreDescriptor, StoreHeartbeatResponse } from '../gen/matrixkv/v1/peer_pb.ts';
 import { Epoch, Replica, Shard } from '../gen/matrixkv/v1/shard_pb.ts';
 import { Heartbeats, Hello } from '../gen/matrixkv/v1/transport_pb.ts';
+import { EncodedList } from './encoded-list.ts';
 import type { MessageCodec } from './message-codec.ts';
 import type { ProtoFile } from './service.ts';
 import { fileDescriptorsOf } from './service.ts';
@@ -166,6 +167,12 @@ function withoutReplaced(schema: DescMessage, decoded: unknown): unknown {
   return message;
 }
 
+function withArrays(value: unknown): unknown {
+  if (value instanceof EncodedList || Array.isArray(value)) return Array.from(value, withArrays);
+  if (value?.constructor !== Object) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withArrays(one)]));
+}
+
 describe('generated codecs', () => {
   for (const codec of codecs) {
     test(`${codec.typeName} encodes and decodes as protobuf specifies`, async () => {
@@ -173,13 +180,14 @@ describe('generated codecs', () => {
       const check = (message: Message, other: Message): void => {
         const bytes = toBinary(schema, message);
         const expected = plain(schema, message);
-        assert.deepEqual(codec.decode(bytes), expected);
+        assert.deepEqual(withArrays(codec.decode(bytes)), expected);
+        assert.deepEqual(codec.encode(codec.decode(bytes)), codec.encode(expected));
         const written = codec.encode(expected);
         assert.deepEqual(fromBinary(schema, written), fromBinary(schema, bytes));
         assert.equal(written.length, bytes.length);
         // Of a message that comes twice, the second adds to the first.
         const both = Uint8Array.from([...bytes, ...toBinary(schema, other)]);
-        const merged = withoutReplaced(schema, codec.decode(both));
+        const merged = withoutReplaced(schema, withArrays(codec.decode(both)));
         assert.deepEqual(merged, plain(schema, fromBinary(schema, both)));
       };
       await fc.assert(fc.property(messagesOf(schema), messagesOf(schema), check), {

@@ -13,6 +13,8 @@ import { MessageWriter } from './message-writer.ts';
 export interface MessageCodec<Init, Message> {
   readonly typeName: string;
   encode(message: Init): Uint8Array;
+  /** Encodes into the memory that `allocate` returns, for a message that is kept. */
+  encodeInto(message: Init, allocate: (bytes: number) => Uint8Array): Uint8Array;
   /**
    * Encodes into parts, with `headBytes` reserved in front for the caller to fill, so that a frame
    * header needs no separate buffer. The parts may alias the message's values, which must not
@@ -58,6 +60,10 @@ export function messageCodec<Init, Message>(
     encode: (message) => {
       begin(message);
       return WRITER.finish();
+    },
+    encodeInto: (message, allocate) => {
+      begin(message);
+      return WRITER.finishInto(allocate);
     },
     encodeWithHeader: (headBytes, message) => {
       begin(message);

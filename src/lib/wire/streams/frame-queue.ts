@@ -2,6 +2,7 @@
 // accumulate while the link is blocked. Batches therefore grow with the load, without a timer.
 
 import type { Clock } from '../../kernel/clock.ts';
+import { EncodedList } from '../protobuf/encoded-list.ts';
 
 export interface FrameQueueOptions<Item> {
   readonly clock: Clock;
@@ -122,6 +123,7 @@ export function messageBytes(value: unknown): number {
   if (typeof value === 'string') return FIELD_BYTES + value.length;
   if (value instanceof Uint8Array) return FIELD_BYTES + value.length;
   if (typeof value !== 'object' || value === null) return FIELD_BYTES;
+  if (value instanceof EncodedList) return FIELD_BYTES + value.bytes;
   let sum = FIELD_BYTES;
   if (Array.isArray(value)) {
     for (const part of value) sum += messageBytes(part);

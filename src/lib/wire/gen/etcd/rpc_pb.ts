@@ -1,6 +1,7 @@
 // Generated from proto/etcd/rpc.proto by `npm run gen`: do not edit.
 
 import { EMPTY } from '../../../kernel/bytes.ts';
+import type { EncodedList } from '../../protobuf/encoded-list.ts';
 import { type MessageCodec, type UnknownEnum, messageCodec } from '../../protobuf/message-codec.ts';
 import type { MessageReader } from '../../protobuf/message-reader.ts';
 import type { MessageWriter } from '../../protobuf/message-writer.ts';
@@ -238,7 +239,7 @@ export interface RangeResponse {
 
 export interface RangeResponseInit {
   readonly header?: ResponseHeaderInit | undefined;
-  readonly kvs?: readonly KeyValueInit[] | undefined;
+  readonly kvs?: readonly KeyValueInit[] | EncodedList<KeyValue> | undefined;
   readonly more?: boolean | undefined;
   readonly count?: number | undefined;
 }
@@ -489,7 +490,7 @@ export interface DeleteRangeResponse {
 export interface DeleteRangeResponseInit {
   readonly header?: ResponseHeaderInit | undefined;
   readonly deleted?: number | undefined;
-  readonly prevKvs?: readonly KeyValueInit[] | undefined;
+  readonly prevKvs?: readonly KeyValueInit[] | EncodedList<KeyValue> | undefined;
 }
 
 export const DeleteRangeResponse: MessageCodec<DeleteRangeResponseInit, DeleteRangeResponse> =
@@ -1237,7 +1238,7 @@ export interface WatchResponseInit {
   readonly compactRevision?: number | undefined;
   readonly cancelReason?: string | undefined;
   readonly fragment?: boolean | undefined;
-  readonly events?: readonly EventInit[] | undefined;
+  readonly events?: readonly EventInit[] | EncodedList<Event> | undefined;
 }
 
 export const WatchResponse: MessageCodec<WatchResponseInit, WatchResponse> = messageCodec(

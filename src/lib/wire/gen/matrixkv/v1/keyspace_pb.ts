@@ -1,6 +1,7 @@
 // Generated from proto/matrixkv/v1/keyspace.proto by `npm run gen`: do not edit.
 
 import { EMPTY } from '../../../../kernel/bytes.ts';
+import { EncodedList } from '../../../protobuf/encoded-list.ts';
 import {
   type MessageCodec,
   type UnknownEnum,
@@ -23,7 +24,7 @@ import {
 import {
   type Event,
   type EventInit,
-  type KeyValue,
+  KeyValue,
   type KeyValueInit,
   MVCC_PROTO,
   readEvent,
@@ -775,7 +776,7 @@ export function readKeyspaceLoadedRange(
 }
 
 export interface KeyspaceRangePage {
-  kvs: KeyValue[];
+  kvs: EncodedList<KeyValue>;
   isLast: boolean;
   /** The fields below describe the whole result, and are set on its first page. */
   count: number;
@@ -786,7 +787,7 @@ export interface KeyspaceRangePage {
 }
 
 export interface KeyspaceRangePageInit {
-  readonly kvs?: readonly KeyValueInit[] | undefined;
+  readonly kvs?: readonly KeyValueInit[] | EncodedList<KeyValue> | undefined;
   readonly isLast?: boolean | undefined;
   readonly count?: number | undefined;
   readonly more?: boolean | undefined;
@@ -816,7 +817,7 @@ export function readKeyspaceRangePage(
   reader: MessageReader,
   end: number,
   message: KeyspaceRangePage = {
-    kvs: [],
+    kvs: new EncodedList(KeyValue),
     isLast: false,
     count: 0,
     more: false,
@@ -827,7 +828,7 @@ export function readKeyspaceRangePage(
   while (reader.isBefore(end)) {
     switch (reader.field()) {
       case 1:
-        message.kvs.push(readKeyValue(reader, reader.end()));
+        reader.encodedItem(message.kvs);
         break;
       case 2:
         message.isLast = reader.bool();
