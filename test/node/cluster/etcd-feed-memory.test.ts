@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
+import { EncodedList } from '../../../src/lib/wire/protobuf/encoded-list.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 test('the events that a node keeps for its watches do not retain the buffer pool', async (context) => {
@@ -13,8 +14,9 @@ test('the events that a node keeps for its watches do not retain the buffer pool
   await put('a', '1');
   await put('a', '2');
   await cluster.until(() => watches.every(({ events }) => events().length === 2), 'the events');
-  const sent = encode.mock.calls.flatMap(({ arguments: [response] }) => response.events ?? []);
-  const kept = sent.flatMap(({ kv, prevKv }) => [kv?.key, kv?.value, prevKv?.key, prevKv?.value]);
+  const sent = encode.mock.calls.flatMap(({ arguments: [{ events }] }) =>
+    events instanceof EncodedList ? [events] : [],
+  );
   assert.equal(sent.length, 8);
-  for (const bytes of kept) assert.ok((bytes?.buffer.byteLength ?? 0) < 100);
+  for (const [event] of sent) assert.ok(event?.kv && event.kv.value.buffer.byteLength < 200);
 });

@@ -3,6 +3,7 @@
 import type { Mutant } from './mutant.ts';
 
 const STREAM = 'node/features/etcd/watch/watch-stream.ts';
+const SENDER = 'node/features/etcd/watch/event-sender.ts';
 const THREAD = 'node/features/etcd/thread-share.ts';
 const GROUPS = 'node/features/etcd/client/write-groups.ts';
 const CONTENT = 'node/features/etcd/state/content.ts';
@@ -15,7 +16,7 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: STREAM,
-        replace: 'this.#requestedProgress = status.header.revision;',
+        replace: 'this.#joined.sender.requestedProgress = status.header.revision;',
         by: '{ if ([...this.#watches.values()].every((one) => one.next <= status.header.revision)) sink.send({ header: status.header, watchId: NO_WATCH }); }',
       },
     ],
@@ -28,9 +29,9 @@ export const KEYSPACES: readonly Mutant[] = [
     text: 'A watch that starts in the future gets progress',
     edits: [
       {
-        file: STREAM,
-        replace: 'next === revision + 1 && request.startRevision <= revision',
-        by: 'next > revision',
+        file: SENDER,
+        replace: 'isIdle && next <= revision + 1 && request.startRevision <= revision',
+        by: 'isIdle',
       },
     ],
     scenario: 'keyspaces',
@@ -42,9 +43,9 @@ export const KEYSPACES: readonly Mutant[] = [
     text: 'A watch that is ahead of its node falls back to the revision of that node',
     edits: [
       {
-        file: STREAM,
-        replace: 'if (watch.next > feed.header.revision) continue;',
-        by: 'watch.next = Math.min(watch.next, feed.header.revision + 1); if (watch.next > feed.header.revision) continue;',
+        file: SENDER,
+        replace: 'let cost = ITEM_COST;',
+        by: 'let cost = ITEM_COST; watch.next = Math.min(watch.next, subscriptions.revision + 1);',
       },
     ],
     scenario: 'keyspaces',

@@ -7,9 +7,9 @@ import type { KeyspaceHistoryPage } from '../../../../lib/wire/gen/matrixkv/v1/k
 import { PAGE_KEYS, pageBytesOf } from '../etcd-limits.ts';
 import { filterOf, sizeOfEvent } from '../events.ts';
 import { type Change, liveOrNone } from '../state/keys/change.ts';
-import { after, type Position } from '../state/positions.ts';
+import { after, type Position, rangeOf } from '../state/positions.ts';
 import { toKeyValue } from '../state/revisions.ts';
-import type { Source } from './range-order.ts';
+import type { Source } from './key-value-cache.ts';
 
 export interface HistoryQuery {
   readonly from: Position;
@@ -27,14 +27,20 @@ export function* readHistoryPage(
   { revisions, flushed }: Source,
 ): Steps<Omit<KeyspaceHistoryPage, 'epoch'>> {
   const isWanted = watch && filterOf(watch);
+  // A page that continues a revision follows a full one, so the watch has many events there.
+  const changes =
+    watch === undefined || from.subRevision > 0
+      ? revisions.changesFrom(from)
+      : yield* revisions.changesOf(rangeOf(watch), from);
   const read = (change: Change) => toKeyValue(change, revisions.valueOf(change, flushed));
   const bytesMax = pageBytesOf(pageBytes);
   const events: Event[] = [];
-  let [bytes, visited, earlierEvents] = [0, 0, 0];
-  for (const change of revisions.changesFrom(from)) {
+  let [bytes, visited, earlierEvents, previousRevision] = [0, 0, 0, 0];
+  for (const change of changes) {
     const { revision, subRevision } = change;
     if (revision > lastRevision) break;
-    if (subRevision === 0) earlierEvents = events.length;
+    if (revision > previousRevision) earlierEvents = events.length;
+    previousRevision = revision;
     if (bytes >= bytesMax || events.length >= PAGE_KEYS || visited >= VISITED_CHANGES_MAX) {
       if (revision !== from.revision)
         return { events: events.slice(0, earlierEvents), next: after(revision - 1), compacted: 0 };

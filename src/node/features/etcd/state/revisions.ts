@@ -14,6 +14,7 @@
 
 import { DEFAULT_REQUEST_LIMITS, putBytesOf } from '../../../../lib/api/keyspace/request-limits.ts';
 import { search } from '../../../../lib/collections/binary-search.ts';
+import { sortInSteps } from '../../../../lib/collections/sort-in-steps.ts';
 import { assert, must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY, mapKeyBytes, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
@@ -22,10 +23,10 @@ import { KeyspaceChange } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb
 import type { StateReader } from '../../../core/shard/model/state-machine.ts';
 import { openRecord } from '../../../core/storage/checksum.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
-import { INDEX_ENTRY_BYTES } from '../etcd-limits.ts';
+import { INDEX_ENTRY_BYTES, PAGE_KEYS } from '../etcd-limits.ts';
 import { type Change, liveOrNone, type NewChange } from './keys/change.ts';
 import { KeyIndex, SLOT_BYTES } from './keys/key-index.ts';
-import { ALL_KEYS, after, isBefore, type Position } from './positions.ts';
+import { ALL_KEYS, after, type IndexRange, isBefore, type Position } from './positions.ts';
 import { CHANGE, positionOf, type Records, VALUE } from './records.ts';
 
 /** The size of keys and values on disk, and what the quota counts for their index entries. */
@@ -124,6 +125,22 @@ export class Revisions {
     let next = this.#trimmedChanges + this.#countBefore(position);
     for (; next - this.#trimmedChanges < this.#log.length; next += 1)
       yield this.#changeAt(next - this.#trimmedChanges);
+  }
+
+  /**
+   * Like `changesFrom`, but it may omit the changes outside the range. So the page of a watch that
+   * has missed few events does not cost as much as all changes that the keyspace has had meanwhile.
+   */
+  *changesOf(range: IndexRange, position: Position): Steps<Iterable<Change>> {
+    const all = this.#log.length - this.#countBefore(position);
+    // The index visits all n events for each page, and the log `PAGE_KEYS * all / n` changes.
+    const limits = { keysMax: all, changesMax: Math.sqrt(PAGE_KEYS * all) };
+    const ids = yield* this.index.changedSince(range, position, limits);
+    if (ids === undefined) return this.changesFrom(position);
+    const sorted = yield* sortInSteps(ids, (a, b) =>
+      isBefore(this.index.change(a), this.index.change(b)) ? -1 : 1,
+    );
+    return sorted.values().map((id) => this.index.change(id));
   }
 
   /** The revision that divides the history after `revision` into halves. */

@@ -24,7 +24,7 @@ export interface FeedsOptions {
 }
 
 /** The events of one watch, for complete revisions. */
-export interface Batch {
+export interface BacklogPage {
   readonly events: readonly Event[];
   readonly lastRevision: number;
   /** Set instead of the others if the history no longer reaches back to the watch. */
@@ -66,7 +66,7 @@ export class Feeds {
   join(keyspace: string, { header, authTag }: Reply<unknown>, listener: () => void): Feed {
     let feed = this.#feeds.get(keyspace);
     if (feed === undefined || feed.failure !== undefined) {
-      const bytesMax = (): number => Math.min(FEED_BYTES_MAX, FEEDS_BYTES / this.#feeds.size);
+      const bytesMax = (): number => this.#feedBytesMax();
       feed = new Feed({ ...this.#options, keyspace, header, authTag, bytesMax });
       this.#feeds.set(keyspace, feed);
       feed.start();
@@ -98,8 +98,8 @@ export class Feeds {
     this.#options.usage.addWatches(keyspace, -1);
   }
 
-  /** Reads at least one revision from the leader. With a budget, call it inside `budget.run`. */
-  readBacklog(backlog: Backlog, { budget, ...context }: KeyspaceContext): Promise<Batch> {
+  /** Reads at least one revision. With a budget, call it inside `budget.run`. */
+  readBacklog(backlog: Backlog, { budget, ...context }: KeyspaceContext): Promise<BacklogPage> {
     const { watch, reader, firstRevision, lastRevision } = backlog;
     return this.#reads.run(context, async () => {
       const events: Event[] = [];
@@ -107,7 +107,9 @@ export class Feeds {
       for (let from: Position = { revision: firstRevision, subRevision: 0 }; ;) {
         const value = { from, lastRevision, watch, reader, pageBytes: budget?.pieceBytes ?? 0 };
         const call = { case: 'history', value } as const;
-        const { value: page } = await this.#options.router.read(call, 'history', context);
+        // Only the leader can keep the history for the rest of a revision.
+        const where = { ...context, allowsFollower: from.subRevision === 0 };
+        const { value: page } = await this.#options.router.read(call, 'history', where);
         if (page.compacted > 0) return { events: [], lastRevision: 0, compacted: page.compacted };
         events.push(...page.events);
         bytes = page.events.reduce((sum, event) => sum + sizeOfEvent(event), bytes);
@@ -143,6 +145,13 @@ export class Feeds {
         },
       };
     });
+  }
+
+  /** The feeds that keep no events take no share. */
+  #feedBytesMax(): number {
+    let sharers = 0;
+    for (const { subscriptions } of this.#feeds.values()) if (subscriptions.bytes > 0) sharers += 1;
+    return Math.min(FEED_BYTES_MAX, FEEDS_BYTES / sharers);
   }
 }
 
