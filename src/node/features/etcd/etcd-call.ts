@@ -6,7 +6,7 @@ import type { Method } from '../../../lib/wire/protobuf/service.ts';
 import type { Identity } from './client/auth-copies.ts';
 import type { KeyspaceContext } from './client/keyspace-router.ts';
 import { etcdError } from './etcd-error.ts';
-import type { PagedList } from './large-response.ts';
+import type { Items, PagedList } from './large-response.ts';
 
 export interface EtcdCall {
   /** The keyspace's name, already validated. */
@@ -129,7 +129,7 @@ export function runBudgeted<Result>(
 export async function readPages<Item extends object>(
   list: PagedList<Item>,
   stream: Stream,
-  use: (items: readonly Item[], isLast: boolean) => void | Promise<void>,
+  use: (items: Items<Item>, isLast: boolean) => void | Promise<void>,
 ): Promise<void> {
   const { signal } = stream.call;
   for (const cursor = list.open(); !cursor.isDone;) {

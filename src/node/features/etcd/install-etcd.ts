@@ -32,6 +32,7 @@ import { LeaderMonitor } from './client/leader-monitor.ts';
 import type { RevisionFloorOptions } from './client/revision-floor.ts';
 import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
 import { KeyspaceAddresses } from './keyspace-addresses.ts';
+import { cacheBytesOf, KeyValueCache } from './leader/key-value-cache.ts';
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
 import { reachedLimits } from './leader/reached-limits.ts';
@@ -82,6 +83,8 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
   const usage = new UsageMeter({ ...onStore, reachedLimits: (one) => reachedLimits(one, onStore) });
   const thread = new ThreadShare({ clock, usage });
+  const bytesMax = cacheBytesOf(store.memory.allowanceBytes);
+  const cache = new KeyValueCache({ ...store.context, bytesMax });
   const { clusterVersion, random } = options;
   const addresses = new KeyspaceAddresses();
   const catalog = new CatalogLink(options);
@@ -89,6 +92,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     ...onStore,
     random,
     thread,
+    cache,
     clusterVersion,
     addresses,
     catalog,
@@ -119,6 +123,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     operations,
     addresses,
     thread,
+    cache,
     usage,
     memberId,
   });
@@ -142,6 +147,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     publishGauges: () => {
       leader.publishGauges();
       usage.publishGauges();
+      cache.publishGauges();
     },
     close: () => feeds.close(),
   };

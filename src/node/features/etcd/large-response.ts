@@ -4,10 +4,13 @@
 import { assert } from '../../../lib/kernel/assert.ts';
 import type { KeyspaceContext } from './client/keyspace-router.ts';
 
+/** An array, or an `EncodedList`. */
+export type Items<Item> = Iterable<Item> & { readonly length: number };
+
 export interface ListCursor<Item> {
   readonly isDone: boolean;
   /** After an error, the next call reads the same page. */
-  next(context: KeyspaceContext): Promise<readonly Item[]>;
+  next(context: KeyspaceContext): Promise<Items<Item>>;
 }
 
 /** Stands in for a field of a message. The list is never empty, and can be read repeatedly. */

@@ -32,6 +32,15 @@ export const KEYSPACE_METRICS: MetricTable = {
     type: 'gauge',
     help: 'The memory that these indexes may take. From two thirds of it, the large keyspaces reject new data.',
   },
+  matrixkv_keyspace_cache_bytes: {
+    type: 'gauge',
+    help: "The memory of the keys and values that this node has cached for its keyspaces' ranges.",
+  },
+  matrixkv_keyspace_cache_reads_total: {
+    type: 'counter',
+    help: 'The keys that ranges have found in that cache, or had to read from the disk.',
+    labels: { result: ['hit', 'miss'] },
+  },
   matrixkv_keyspace_requests_total: {
     type: 'counter',
     help: 'The etcd calls, and messages of streams, that clients have sent to this node.',

@@ -95,7 +95,7 @@ export class QueueCalls {
       }
       const own = rangeRequest({ key: leader.key });
       const { header, kvs } = whole(await kv.range(own, stepOf(call, clock)));
-      if (kvs[0]?.createRevision !== leader.rev) throw etcdError('sessionExpired');
+      if (kvs.last?.createRevision !== leader.rev) throw etcdError('sessionExpired');
       return { header, leader };
     } catch (error) {
       if (mayHold) throw error;
@@ -124,8 +124,8 @@ export class QueueCalls {
     const { header, kvs } = whole(
       await this.#options.kv.range(queueOf(name, Order.ASCEND), context),
     );
-    if (kvs[0] === undefined) throw etcdError('noneElected');
-    return { header, kv: kvs[0] };
+    if (kvs.length === 0) throw etcdError('noneElected');
+    return { header, kv: kvs.last };
   }
 
   /** Sends each leader, and each value that it proclaims. */
@@ -140,7 +140,7 @@ export class QueueCalls {
       await sink.ready();
       const { header, key } = await runBudgeted({ clock, call, sink }, async (context) => {
         const { header, value } = await new RangeCursor(router, { request: queue }).next(context);
-        const [first] = value.kvs;
+        const first = value.kvs.last;
         if (first !== undefined) sink.send({ header, kv: first });
         // The key is copied, because a view would keep the value's buffer alive during the watch.
         return { header, key: first && Uint8Array.from(first.key) };
@@ -168,7 +168,7 @@ export class QueueCalls {
     const branches = { success: put(absent, value), failure };
     const { header, responses } = await this.#ifCreatedAt(absent, branches, context);
     const found = responses[0]?.response;
-    const old = found?.case === 'responseRange' ? found.value.kvs[0] : undefined;
+    const old = found?.case === 'responseRange' ? [...found.value.kvs][0] : undefined;
     const leader = { ...absent, rev: old?.createRevision ?? revisionOf(header) };
     if (old && !equalBytes(old.value, value)) await this.proclaim({ leader, value }, context);
     return { leader, isNew: old === undefined };
@@ -179,7 +179,8 @@ export class QueueCalls {
     const { clock, kv } = this.#options;
     const ahead = { ...queueOf(name, Order.DESCEND), maxCreateRevision: rev - 1 };
     const { header, kvs } = whole(await kv.range(ahead, stepOf(call, clock)));
-    return kvs[0] && { key: kvs[0].key, rangeEnd: EMPTY, header };
+    const { last } = kvs;
+    return last && { key: last.key, rangeEnd: EMPTY, header };
   }
 
   /** Follows the events after the header's revision, until `isLast` or a compaction ends it. */
@@ -194,7 +195,7 @@ export class QueueCalls {
     const send = ({ events = [], created, canceled }: WatchResponseInit): void => {
       isRejected = created === true && canceled === true;
       if (ended.signal.aborted) return;
-      if (canceled || events.some((event) => isLast(event, event.kv?.modRevision ?? 0))) end();
+      if (canceled || [...events].some((event) => isLast(event, event.kv?.modRevision ?? 0))) end();
     };
     const startRevision = revisionOf(header) + 1;
     const value = {

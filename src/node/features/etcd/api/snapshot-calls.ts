@@ -7,8 +7,10 @@ import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import {
   RangeRequest_SortOrder,
   RangeRequest_SortTarget,
+  type ResponseHeader,
   type SnapshotResponseInit,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { readAsRoot } from '../auth/auth-calls.ts';
 import type { KeyspaceRouter } from '../client/keyspace-router.ts';
 import { EVERY_KEY, RangeCursor, rangeRequest } from '../client/ranges.ts';
@@ -68,13 +70,22 @@ export class EtcdSnapshotCalls {
   }
 }
 
+interface Page extends Omit<KeyspaceRangePage, 'kvs'> {
+  readonly header: ResponseHeader;
+  readonly kvs: KeyValue[];
+}
+
 async function sendSnapshot(stream: Stream, users: Uint8Array): Promise<void> {
   const { clock, router, sink } = stream;
   const cursor = new RangeCursor(router, { request: ALL_BY_REVISION });
   // The page is sent after the step, because a sink may wait in it for a client that has stalled.
-  const readPage = (): ReturnType<RangeCursor['next']> =>
-    runBudgeted(stream, (step) => cursor.next({ ...step, deadline: clock.now() + PAGE_MS_MAX }));
-  const { header, value: first } = await readPage();
+  const readPage = async (): Promise<Page> => {
+    const { header, value } = await runBudgeted(stream, (step) =>
+      cursor.next({ ...step, deadline: clock.now() + PAGE_MS_MAX }),
+    );
+    return { ...value, header, kvs: [...value.kvs] };
+  };
+  const { header, ...first } = await readPage();
   const ttls = await readTtls(stream, header.clusterId);
   const leasesMax = ttls.size + Math.min(first.count, LEASES_MAX);
   const writer = new EtcdSnapshotWriter(
@@ -105,7 +116,7 @@ async function sendSnapshot(stream: Stream, users: Uint8Array): Promise<void> {
   sendKeys(first.kvs.splice(0));
   while (!cursor.isDone) {
     await untilReady(stream);
-    sendKeys((await readPage()).value.kvs);
+    sendKeys((await readPage()).kvs);
   }
   for (const part of writer.finish(ttls)) {
     await untilReady(stream);

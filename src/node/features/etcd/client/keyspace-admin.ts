@@ -225,7 +225,7 @@ export class KeyspaceAdmin implements KeyspaceService {
       const { header, value, authTag } = await router.read(call, 'range', context);
       // The router takes a read with a position for a part of one that it has checked.
       if (context.identity) await router.auth.confirm(name, context.identity, authTag);
-      const { kvs: keys, isLast } = value;
+      const [keys, { isLast }] = [[...value.kvs], value];
       return { revision: cursor?.revision ?? header.revision, keys, isLast };
     });
   }
@@ -274,7 +274,7 @@ export class KeyspaceAdmin implements KeyspaceService {
       const { header, value } = await this.#gate.run('amend', context, () =>
         this.#options.router.read(call, 'range', context),
       );
-      return { revision: header.revision, keys: value.kvs, isLast: value.isLast };
+      return { revision: header.revision, keys: [...value.kvs], isLast: value.isLast };
     });
   }
 

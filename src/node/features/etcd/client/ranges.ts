@@ -7,8 +7,9 @@ import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/key
 import { withinBudget } from '../../../core/routing/call-context.ts';
 import { failureOf } from '../etcd-error.ts';
 import { HELD_BYTES_MAX } from '../etcd-limits.ts';
-import { sizeOfKey } from '../events.ts';
+import { sizeOfList } from '../events.ts';
 import { type ListCursor, PagedList } from '../large-response.ts';
+import { type KeyValues, noKeyValues } from '../leader/key-value-cache.ts';
 import { after, type Position } from '../state/positions.ts';
 import type { KeyspaceContext, KeyspaceRouter, Reply } from './keyspace-router.ts';
 
@@ -19,7 +20,11 @@ export interface RangeQuery {
 }
 
 export interface RangeResult extends Omit<RangeResponse, 'kvs'> {
-  readonly kvs: KeyValue[] | PagedList<KeyValue>;
+  readonly kvs: KeyValues | PagedList<KeyValue>;
+}
+
+export interface HeldRange extends RangeResult {
+  readonly kvs: KeyValues;
 }
 
 /** See `KeyspaceRange`. */
@@ -66,8 +71,8 @@ export class RangeCursor {
     this.position ??= after(request.revision > 0 ? request.revision : reply.header.revision);
     this.isDone = isLast;
     if (isLast) return reply;
-    // The key is copied, because a view would keep the page in memory while the client is slow.
-    const lastKey = Uint8Array.from(kvs.at(-1)?.key ?? EMPTY);
+    // The key is copied, because a view would keep its value in memory while the client is slow.
+    const lastKey = Uint8Array.from(kvs.last?.key ?? EMPTY);
     this.#progress = { ...this.#progress, offset: query.offset + kvs.length, lastKey };
     return reply;
   }
@@ -117,9 +122,9 @@ async function attemptRanges(
     held.push({ header, kvs, more, count });
     if (isLast) continue;
     // The rest is claimed at once, so that a read that must wait for memory repeats only one page.
-    context.budget?.claim(kvs.reduce((rest, kv) => rest - sizeOfKey(kv), totalBytes));
+    context.budget?.claim(Math.max(0, totalBytes - sizeOfList(kvs)));
     try {
-      while (!cursor.isDone) kvs.push(...(await cursor.next(unbudgeted(context))).value.kvs);
+      while (!cursor.isDone) kvs.addAll((await cursor.next(unbudgeted(context))).value.kvs);
     } catch (error) {
       // The leader's trims do not wait for the pages that a follower serves.
       if (failureOf(error) !== 'compacted' || context.allowsFollower !== true) throw error;
@@ -164,7 +169,10 @@ function paged(router: KeyspaceRouter, measured: Measured, reading: Partial<Read
       next: async (context) => (await cursor.next(context)).value.kvs,
     };
   };
-  return { ...summary, kvs: isEmpty ? [] : new PagedList(open, encodedBytes || undefined) };
+  return {
+    ...summary,
+    kvs: isEmpty ? noKeyValues() : new PagedList(open, encodedBytes || undefined),
+  };
 }
 
 /** Only the leader can keep the history for a later page. */

@@ -29,6 +29,7 @@ import type { AuthState } from '../state/auth/auth-state.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { ThreadShare } from '../thread-share.ts';
 import { Housekeeping } from './housekeeping.ts';
+import type { KeyValueCache } from './key-value-cache.ts';
 import { KeyspaceReads, positionOf } from './keyspace-reads.ts';
 import { KeyspaceWrites } from './keyspace-writes.ts';
 import { type Call, hasReached, type KeyspaceCall, type Leader, respond } from './leader-call.ts';
@@ -42,6 +43,7 @@ export interface KeyspaceLeaderOptions extends StoreContext {
   readonly disk: DiskAdmission;
   readonly memory: MemoryAdmission;
   readonly thread: ThreadShare;
+  readonly cache: KeyValueCache;
   readonly clusterVersion: () => number;
   readonly catalog: CatalogLink;
 }

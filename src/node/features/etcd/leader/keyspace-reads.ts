@@ -28,6 +28,7 @@ import { estimateContinuations, estimateCost, estimateRangeCost } from './comman
 import { CostlyCalls, type WeighedCall } from './costly-calls.ts';
 import { readHistoryPage } from './history-page.ts';
 import type { Housekeeping } from './housekeeping.ts';
+import type { KeyValueCache } from './key-value-cache.ts';
 import { type Call, hasReached, type Leader, type Result, respond } from './leader-call.ts';
 import { listLeases, packLeaseIds, timeToLive } from './lease-reads.ts';
 import { readLoadedPage } from './loaded-page.ts';
@@ -36,6 +37,7 @@ import { readRangePage } from './range-page.ts';
 export interface KeyspaceReadsOptions extends Pick<StoreContext, 'clock' | 'flushed'> {
   readonly shards: ShardAccess<KeyspaceMachine>;
   readonly thread: ThreadShare;
+  readonly cache: KeyValueCache;
   housekeepingOf(leader: Leader): Housekeeping;
 }
 
@@ -141,7 +143,7 @@ export class KeyspaceReads {
 
   *#range(leader: Leader, query: KeyspaceRange, call: Call): Steps<Result> {
     const { name, isFollowerRead, isStaleRead } = call;
-    const { flushed, housekeepingOf } = this.#options;
+    const { flushed, cache, housekeepingOf } = this.#options;
     const { request, position, offset, lastKey, reader, neededRevision, pageBytes } = query;
     const { state, revisions } = leader.machine;
     if (request === undefined) throw invalid('Field request is missing');
@@ -154,7 +156,7 @@ export class KeyspaceReads {
       heldBytes += bytes;
     };
     try {
-      const source = { revisions, flushed, charge };
+      const source = { revisions, flushed, cache, charge };
       const isFirst = offset === 0 && !query.isRestarted;
       const wanted = { request, position: at, offset, lastKey, isFirst, pageBytes };
       const steps = readRangePage(wanted, source);

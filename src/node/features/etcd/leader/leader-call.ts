@@ -9,7 +9,7 @@ import type { Cancellable } from '../../../core/routing/shard-operation.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import type { Address, LocalRead, ShardAddress } from '../../../core/store/shard-access.ts';
 import { ITEM_BYTES, LEASE_ID_BYTES } from '../etcd-limits.ts';
-import { sizeOfKey } from '../events.ts';
+import { sizeOfList } from '../events.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { Position } from '../state/positions.ts';
 
@@ -44,7 +44,7 @@ export function respond(
 }
 
 function sizeOfResult({ case: type, value }: Result): number {
-  if (type === 'range') return value.kvs.reduce((sum, kv) => sum + sizeOfKey(kv), 0);
+  if (type === 'range') return sizeOfList(value.kvs);
   if (type === 'lease') return value.keys.reduce((sum, key) => sum + ITEM_BYTES + key.length, 0);
   if (type === 'leaseIds') return (value.length / LEASE_ID_BYTES) * ITEM_BYTES;
   return type === 'leases' ? value.leases.length * ITEM_BYTES : 0;

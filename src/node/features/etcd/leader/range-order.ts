@@ -10,13 +10,13 @@ import {
   RangeRequest,
   RangeRequest_SortTarget as Target,
 } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
-import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import { etcdError } from '../etcd-error.ts';
 import { ITEM_BYTES, PAGE_KEYS, VISITED_KEYS_MAX } from '../etcd-limits.ts';
 import type { Change } from '../state/keys/change.ts';
 import type { Batch } from '../state/keys/key-index.ts';
 import { type IndexRange, type Position, rangeOf } from '../state/positions.ts';
 import type { Revisions } from '../state/revisions.ts';
+import type { KeyValueCache, Source } from './key-value-cache.ts';
 
 export interface PageQuery {
   readonly request: RangeRequest;
@@ -26,12 +26,8 @@ export interface PageQuery {
   readonly lastKey: Uint8Array;
 }
 
-export interface Source {
-  readonly revisions: Revisions;
-  readonly flushed: RecordReader;
-}
-
 export interface RangeSource extends Source {
+  readonly cache: KeyValueCache;
   /** Reserves the memory of a value until the read ends. Throws EtcdError if there is none. */
   charge(bytes: number): void;
 }

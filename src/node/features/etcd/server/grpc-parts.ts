@@ -15,7 +15,7 @@ import type { PagedTxnResponse } from '../client/transactions.ts';
 import { readPages, type Stream } from '../etcd-call.ts';
 import { etcdError } from '../etcd-error.ts';
 import { RESPONSE_BYTES_MAX } from '../etcd-limits.ts';
-import { PagedList } from '../large-response.ts';
+import { type Items, PagedList } from '../large-response.ts';
 import type { Part, Pieces } from './response-parts.ts';
 
 type Codec = MessageCodec<unknown, unknown>;
@@ -49,8 +49,8 @@ async function encodeMessage(codec: Codec, message: object, stream: Stream): Pro
   // No other message has more than one list.
   const [name, list] = Object.entries(message).find(([, one]) => one instanceof PagedList) ?? [];
   if (name === undefined) return held(codec.encode(message));
-  const encode = (items: readonly object[]): Pieces =>
-    codec.encodeWithHeader(0, { [name]: codec === PutResponse ? items[0] : items });
+  const encode = (items: Items<object>): Pieces =>
+    codec.encodeWithHeader(0, { [name]: codec === PutResponse ? [...items][0] : items });
   const others = held(codec.encode({ ...message, [name]: undefined }));
   // The header comes last, so the frame stays incomplete until the list has passed its check.
   return joined([await encodeList(list, encode, stream), others]);
@@ -72,7 +72,7 @@ async function encodeTransaction(
 
 async function encodeList(
   list: PagedList,
-  encode: (items: readonly object[]) => Pieces,
+  encode: (items: Items<object>) => Pieces,
   stream: Stream,
 ): Promise<Encoding> {
   let bytes = list.encodedBytes ?? 0;
@@ -82,7 +82,7 @@ async function encodeList(
     });
   }
   let left = bytes;
-  const checked = (items: readonly object[], isLast: boolean): Pieces => {
+  const checked = (items: Items<object>, isLast: boolean): Pieces => {
     const pieces = encode(items);
     left -= lengthOf(pieces);
     if (isLast ? left !== 0 : left < 0)

@@ -18,10 +18,11 @@ import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
 import { messageOf } from '../../../../lib/kernel/error-text.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { TxnResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { EncodedList } from '../../../../lib/wire/protobuf/encoded-list.ts';
 import { fileDescriptorsOf, type Method } from '../../../../lib/wire/protobuf/service.ts';
 import { abortReason } from '../../../server/watch-poller.ts';
 import { ETCD_SERVICES } from '../api/methods.ts';
-import { PagedList } from '../large-response.ts';
+import { type Items, PagedList } from '../large-response.ts';
 import { JSON_DEPTH_MAX } from './json-requests.ts';
 import type { ListPart, Part } from './response-parts.ts';
 
@@ -133,7 +134,7 @@ function noGap(): never {
 
 function partOf({ field, list }: Gap, options: EncodeOptions): ListPart {
   let before = 0;
-  const encode = (items: readonly object[]): Promise<Buffer[]> => {
+  const encode = (items: Items<object>): Promise<Buffer[]> => {
     const text = itemsOf(field, items, before);
     before += items.length;
     return chunksOf(text, options, noGap);
@@ -158,7 +159,7 @@ function* partsOf(schema: DescMessage, init: unknown): Text {
       yield `${before}"${field.name}":${isList ? '[' : ''}`;
       yield { field, list: value };
       if (isList) yield ']';
-    } else if (Array.isArray(value)) {
+    } else if (Array.isArray(value) || value instanceof EncodedList) {
       if (value.length === 0) continue;
       yield `${before}"${field.name}":[`;
       yield* itemsOf(field, value);
@@ -177,9 +178,11 @@ function* partsOf(schema: DescMessage, init: unknown): Text {
   yield before === '{' ? '{}' : '}';
 }
 
-function* itemsOf(field: DescField, items: readonly unknown[], before = 0): Text {
-  for (const [at, item] of items.entries()) {
-    if (before + at > 0) yield ',';
+function* itemsOf(field: DescField, items: Items<unknown>, before = 0): Text {
+  let isFirst = before === 0;
+  for (const item of items) {
+    if (!isFirst) yield ',';
+    isFirst = false;
     if (field.message !== undefined) yield* partsOf(field.message, item);
     else {
       const json = jsonOf(field.parent, { [field.localName]: [item] });

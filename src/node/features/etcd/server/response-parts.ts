@@ -1,12 +1,12 @@
 // Sends a message with paged lists, in either protocol. Only one page is in memory at a time.
 
 import { readPages, type Stream } from '../etcd-call.ts';
-import type { PagedList } from '../large-response.ts';
+import type { Items, PagedList } from '../large-response.ts';
 
 export interface ListPart {
   readonly list: PagedList;
   /** Called once for each page, in order. */
-  encode(items: readonly object[], isLast: boolean): Pieces | Promise<Pieces>;
+  encode(items: Items<object>, isLast: boolean): Pieces | Promise<Pieces>;
 }
 
 export type Pieces = readonly Uint8Array[];
