@@ -15,6 +15,7 @@ import {
 import type { GrowthPlan } from './modes/grow/growth.ts';
 import type { KeyspacesPlan } from './modes/keyspaces/keyspace-run.ts';
 import type { MovePlan } from './modes/move/move-run.ts';
+import type { OperationsPlan } from './modes/operations/operation-run.ts';
 import { type ClusterSize, PROPHET_SIZES } from './modes/prophet/prophet-load.ts';
 import type { QueuePlan } from './modes/queue/queue-run.ts';
 import type { RecoveryPlan } from './modes/recover/recovery.ts';
@@ -42,6 +43,7 @@ export interface BenchOptions {
   readonly prophet: readonly ClusterSize[];
   readonly queue: QueuePlan;
   readonly keyspaces: KeyspacesPlan;
+  readonly operations: OperationsPlan;
   readonly tenants: TenantsPlan;
   readonly move: MovePlan;
   readonly scaleOut: ScaleOutPlan;
@@ -65,6 +67,7 @@ const SPECIAL_MODES = [
   'queue',
   'counter',
   'keyspaces',
+  'operations',
   'tenants',
   'move',
   'kubernetes',
@@ -81,6 +84,7 @@ const MODE_DEFAULTS: Partial<Record<BenchOptions['mode'], Partial<typeof DEFAULT
   queue: { data: '32MB' },
   counter: { seconds: '5' },
   keyspaces: { data: '1GiB' },
+  operations: { data: '1GiB' },
   tenants: { seconds: '30', keys: '90000' },
   move: { seconds: '30', data: '1GiB' },
   kubernetes: { keys: '300', clients: '1,16' },
@@ -129,6 +133,8 @@ Use an idle machine: check the load average that the benchmark prints first.
   npm run bench -- --counter [options]        64 clients that increment one counter, beside 64 clients that put
   npm run bench -- --keyspaces [--data SIZE]  the etcd API beside etcd, with etcd's benchmark tool; 100 idle keyspaces; and the
                                               restart and re-replication of a keyspace of 1GiB. Needs Go. About 15 minutes
+  npm run bench -- --operations [--data SIZE] each operation of the etcd API beside etcd, in a keyspace of 1GiB, through gRPC, the JSON
+                                              gateway and the CLI. Needs Go, Linux, and 25MB of data or more. About 10 minutes
   npm run bench -- --tenants [--size N]       30 (or N) idle control planes as keyspaces of one cluster, and as one etcd each; and a
                                               quiet tenant beside one that saturates its keyspace. Needs Go and Linux. About 20 minutes
   npm run bench -- --move [--data SIZE]       time and memory of live moves, a snapshot and backups of a keyspace of 1GiB and of a tenth
@@ -203,6 +209,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions | 'help' {
     prophet: values.quick ? PROPHET_SIZES.slice(0, 1) : PROPHET_SIZES,
     queue: { liveBytes: Math.max(...sizes), passes: values.quick ? 5 : 100 },
     keyspaces: { rounds, dataBytes: Math.max(...sizes) },
+    operations: { dataBytes: Math.max(...sizes) },
     tenants: { tenants: readTenants(values, mode), keys: grid.keys, rounds, seconds },
     move: { dataBytes: Math.max(...sizes), seconds },
     scaleOut: { sizes: values.quick ? [3, 6] : [3, 6, 12], keys: grid.keys, rounds, seconds },
@@ -260,7 +267,7 @@ function readMode({ against, shards, scenarios, ...flags }: Values): BenchOption
   const modes = SPECIAL_MODES.filter((mode) => asked[mode]);
   if (modes.length > 1) {
     throw new UsageError(
-      '--against, --http, --recover, --backup, --follow, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --tenants, --move, --kubernetes, --scale-out, --adapt and --scenarios measure different things: choose one',
+      '--against, --http, --recover, --backup, --follow, --grow, --shards, --prophet, --queue, --counter, --keyspaces, --operations, --tenants, --move, --kubernetes, --scale-out, --adapt and --scenarios measure different things: choose one',
     );
   }
   return modes[0] ?? 'load';
@@ -328,6 +335,7 @@ function parse(argv: readonly string[]) {
       grow: { type: 'boolean', default: false },
       prophet: { type: 'boolean', default: false },
       keyspaces: { type: 'boolean', default: false },
+      operations: { type: 'boolean', default: false },
       tenants: { type: 'boolean', default: false },
       move: { type: 'boolean', default: false },
       kubernetes: { type: 'boolean', default: false },

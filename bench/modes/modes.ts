@@ -24,6 +24,7 @@ import { formatKeyspaces } from './keyspaces/keyspace-table.ts';
 import { findKube, formatKubernetes, measureKubernetes } from './kubernetes/kubernetes-run.ts';
 import { measureMoves } from './move/move-run.ts';
 import { formatMoves } from './move/move-table.ts';
+import { formatOperations, measureOperations } from './operations/operation-run.ts';
 import { measureProphet } from './prophet/prophet-load.ts';
 import { formatProphetLoads } from './prophet/prophet-table.ts';
 import { measureQueue } from './queue/queue-run.ts';
@@ -88,6 +89,11 @@ export async function runMode(options: BenchOptions, stop: AbortSignal): Promise
       return await withEtcd({ stop }, async (etcd) => {
         const keyspaces = await measureKeyspaces(options.keyspaces, { etcd, stop });
         return findingsOf(formatKeyspaces(keyspaces), { keyspaces }, [MATRIXKV, etcd]);
+      });
+    case 'operations':
+      return await withEtcd({ stop }, async (etcd) => {
+        const operations = await measureOperations(options.operations, { etcd, stop });
+        return findingsOf(formatOperations(operations), { operations }, [MATRIXKV, etcd]);
       });
     case 'tenants':
       return await withEtcd({ stop }, async (etcd) => {

@@ -10,6 +10,7 @@ import type { GrowthStage } from '../modes/grow/growth.ts';
 import type { KeyspaceCosts } from '../modes/keyspaces/keyspace-run.ts';
 import type { KubernetesRound } from '../modes/kubernetes/kubernetes-run.ts';
 import type { MoveCosts } from '../modes/move/move-run.ts';
+import type { OperationCosts } from '../modes/operations/operation-run.ts';
 import type { ProphetLoad } from '../modes/prophet/prophet-load.ts';
 import type { QueueStage } from '../modes/queue/queue-run.ts';
 import type { Recovery } from '../modes/recover/recovery.ts';
@@ -37,6 +38,7 @@ export interface Result {
   readonly queue?: readonly QueueStage[];
   readonly counter?: readonly CounterRound[];
   readonly keyspaces?: KeyspaceCosts;
+  readonly operations?: OperationCosts;
   readonly tenants?: TenantCosts;
   readonly moves?: MoveCosts;
   readonly kubernetes?: readonly KubernetesRound[];

@@ -28,9 +28,14 @@ export interface BuildOptions {
 export interface BuiltEtcd extends BenchSystem {
   /** The binary, whose load generator can also target MatrixKV. */
   readonly program: string;
-  start(members?: number): Promise<RunningSystem>;
+  start(members?: number): Promise<RunningEtcd>;
   /** Builds etcd's own `benchmark` tool, and returns its path. */
   buildTool(): Promise<string>;
+}
+
+interface RunningEtcd extends RunningSystem {
+  /** Kills the last member and starts it again, without waiting until it is ready. */
+  restartLast(): Promise<void>;
 }
 
 /** The first build downloads etcd's modules and takes a few minutes. */
@@ -72,7 +77,7 @@ async function startEtcd(
   program: string,
   { api, ask, certificates }: Access,
   count: number,
-): Promise<RunningSystem> {
+): Promise<RunningEtcd> {
   const [directory, port] = await Promise.all([makeDirectory(), findFreePorts(count)]);
   const host = `${certificates === undefined ? 'http' : 'https'}://127.0.0.1`;
   const members = Array.from({ length: count }, (_, index) => ({
@@ -82,13 +87,13 @@ async function startEtcd(
     peerUrl: `${host}:${port + PEER_OFFSET + index}`,
   }));
   const cluster = members.map(({ name, peerUrl }) => `${name}=${peerUrl}`).join(',');
-  const started = members.map((member) =>
+  const start = (member: object | undefined): Started =>
     startCommand([
       program,
       'member',
       JSON.stringify({ ...member, cluster, tls: certificates?.node }),
-    ]),
-  );
+    ]);
+  const started = members.map(start);
   const close = async (): Promise<void> => {
     for (const member of started) member.signal('SIGKILL');
     await Promise.all(started.map(({ ended }) => ended));
@@ -108,6 +113,12 @@ async function startEtcd(
     endpoints,
     startLoad: (plan) =>
       startCommand([program, 'load', JSON.stringify({ ...plan, endpoints, ...load })]),
+    restartLast: async () => {
+      const last = started.pop();
+      last?.signal('SIGKILL');
+      await last?.ended;
+      started.push(start(members.at(-1)));
+    },
     close,
   };
 }

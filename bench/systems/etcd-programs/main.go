@@ -7,6 +7,7 @@
 //	etcd-bench scenario '{"name": "txn", ...}'
 //	etcd-bench tenants '{"tenants": [...], ...}'
 //	etcd-bench noise '{"load": "put", ...}'
+//	etcd-bench operation '{"name": "count", ...}'
 //
 // It exits when its standard input closes, so that it cannot outlive the benchmark.
 package main
@@ -35,7 +36,7 @@ func exitOn(err error) {
 
 func run(args []string) error {
 	if len(args) != 2 {
-		return fmt.Errorf("usage: etcd-bench member|load|scenario|tenants|noise JSON, but there are %d arguments", len(args))
+		return fmt.Errorf("usage: etcd-bench member|load|scenario|tenants|noise|operation JSON, but there are %d arguments", len(args))
 	}
 	switch args[0] {
 	case "member":
@@ -48,8 +49,10 @@ func run(args []string) error {
 		return runWith(args[1], runTenants)
 	case "noise":
 		return runWith(args[1], runNoise)
+	case "operation":
+		return runWith(args[1], runOperation)
 	default:
-		return fmt.Errorf("%q is not member, load, scenario, tenants or noise", args[0])
+		return fmt.Errorf("%q is not member, load, scenario, tenants, noise or operation", args[0])
 	}
 }
 
