@@ -30,7 +30,7 @@ export function verificationProblem(
   socket: TLSSocket,
   { wallMs, authorityAdvice }: { readonly wallMs: number; readonly authorityAdvice: string },
 ): string | undefined {
-  const certificate = socket.getPeerX509Certificate();
+  const [certificate] = presentedChain(socket);
   // Checked first, because Node marks a resumed session without a certificate as authorized.
   if (certificate === undefined) return 'No certificate was presented';
   if (socket.authorized) return dateProblem(certificate, wallMs);

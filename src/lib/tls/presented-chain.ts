@@ -5,12 +5,18 @@ import type { TLSSocket } from 'node:tls';
 import { isSignedBy } from './pem.ts';
 
 const SIGNERS_MAX = 8;
+/** Reading a chain is slow, and in Node 26.8 it also removes the signers from the socket. */
+const CHAINS = new WeakMap<TLSSocket, readonly X509Certificate[]>();
 
 /**
  * The other end's certificate, followed by the signers that it has sent. Empty if it has presented
  * none. Only the certificate itself is listed unless OpenSSL has verified it.
  */
 export function presentedChain(socket: TLSSocket): readonly X509Certificate[] {
+  return CHAINS.getOrInsertComputed(socket, readChain);
+}
+
+function readChain(socket: TLSSocket): readonly X509Certificate[] {
   // `getPeerCertificate` would cost ten times as much, because its result must be parsed again.
   const own = socket.getPeerX509Certificate();
   if (own === undefined) return [];
