@@ -140,6 +140,21 @@ test('a JSON client that stalls holds one page of a snapshot, and its turn for a
   await eventually('all is freed', () => admission.watchers + admission.responseBytes === 0);
 });
 
+test('a JSON watch that is not read holds few of its large events', async (t) => {
+  const target = { keyspace: 'watched' };
+  await create('watched');
+  const send = t.mock.method(JsonStream.prototype, 'send');
+  const { response, close } = openJson('watch', { create_request: { key: btoa('a') } }, 'watched');
+  t.after(close);
+  void response.then((body) => body.on('error', () => {}));
+  await eventually('the watch is created', () => send.mock.callCount() > 0);
+  for (let count = 0; count < 40; count += 1) await put('a', new Uint8Array(1e6), target);
+  // The socket's buffers take some.
+  assert.ok(send.mock.callCount() < 20, `${send.mock.callCount()} responses`);
+  close();
+  await eventually('all is freed', () => admission.watchers + admission.responseBytes === 0);
+});
+
 test('a stream that has waited for memory reads nothing after a revocation', async (t) => {
   let isRevoked = false;
   const call = {

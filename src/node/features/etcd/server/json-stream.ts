@@ -6,6 +6,7 @@ import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { type Clock, yieldToEventLoop } from '../../../../lib/kernel/clock.ts';
 import type { ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
+import { EncodedList } from '../../../../lib/wire/protobuf/encoded-list.ts';
 import { Reservation } from '../../../server/budget/reservation.ts';
 import { toFailure } from '../../../server/failure.ts';
 import type { BodyStream } from '../../../server/routes/route.ts';
@@ -208,6 +209,8 @@ export class JsonStream implements ResponseSink<object> {
 /** Estimates the size of the value as JSON. */
 function jsonBytesOf(value: unknown): number {
   if (value instanceof Uint8Array) return Math.ceil(value.length / 3) * 4;
+  if (value instanceof EncodedList)
+    return value.length * 2 * MESSAGE_BYTES + Math.ceil(value.bytes / 3) * 4;
   if (typeof value !== 'object' || value === null) return 0;
   return Object.values(value).reduce<number>((sum, one) => sum + jsonBytesOf(one), MESSAGE_BYTES);
 }
