@@ -133,6 +133,24 @@ test('after a large delete, each watch reads one backlog and then keeps up', asy
   assert.ok(backlogs.calls <= 500, `${backlogs.calls} backlogs`);
 });
 
+test('a stalled stream makes no other one read a backlog', async (t) => {
+  const { cluster, begin, watchAll } = await start();
+  const stalled = await watchAll([ALL]);
+  const crowded = await watchAll(numbers(16).map(() => ALL));
+  const resume = stalled.stall();
+  const backlogs = countCalls(t, Feeds.prototype, 'readBacklog');
+  for (const number of numbers(200)) {
+    begin(KV.methods.put, { key: utf8(String(number)), value: new Uint8Array(50_000) });
+    await cluster.run(5);
+  }
+  await crowded.untilEvents(16 * 200);
+  assert.equal(backlogs.calls, 0);
+  resume();
+  await stalled.untilEvents(200);
+  assert.ok(backlogs.calls > 0, 'The feed has kept 10 MB');
+  assert.ok(stalled.events().every(({ kv }, at) => kv && Number(textOf(kv.key)) === at));
+});
+
 test('a stalled stream keeps its quiet watches through a compaction', async () => {
   const { cluster, call, put, watchAll } = await start();
   const stream = await watchAll([{ key: utf8('quiet') }, { key: utf8('once') }]);

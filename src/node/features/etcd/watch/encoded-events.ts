@@ -11,12 +11,14 @@ export interface Batch {
   readonly lastRevision: number;
 }
 
+/** An event that is kept gets its own buffer, or it would retain those that share one with it. */
 export function encodeEvent(
   event: Event,
-  { prevKv, allocate }: { readonly prevKv: boolean; allocate?(bytes: number): Uint8Array },
+  { prevKv, isKept = false }: { readonly prevKv: boolean; readonly isKept?: boolean },
 ): Uint8Array {
   const response = { events: [prevKv ? event : { type: event.type, kv: event.kv }] };
-  return allocate ? WatchResponse.encodeInto(response, allocate) : WatchResponse.encode(response);
+  if (!isKept) return WatchResponse.encode(response);
+  return WatchResponse.encodeInto(response, Buffer.allocUnsafeSlow);
 }
 
 /** The events of each response: one, or several if the watch allows fragments. */

@@ -106,10 +106,9 @@ export class Feed {
       subscriptions.skip(this.header.revision);
       return;
     }
-    // A client that has not taken its events by now is slow, and reads them again later.
-    const { bytes } = subscriptions;
-    if (bytes > 0 && (events.length === 0 || bytes > this.#options.bytesMax()))
-      subscriptions.dropEvents();
+    // An idle keyspace keeps no events: a client that has not taken them yet reads them again.
+    if (subscriptions.bytes > 0)
+      subscriptions.trim(events.length === 0 ? 0 : this.#options.bytesMax());
     subscriptions.publish(events, Math.max(revision, next.revision - 1));
     this.header = { ...header, revision: subscriptions.revision };
   }

@@ -7,7 +7,6 @@
 import { search } from '../../../../lib/collections/binary-search.ts';
 import { type Interval, IntervalTree } from '../../../../lib/collections/interval-tree.ts';
 import { assert, must } from '../../../../lib/kernel/assert.ts';
-import { ByteArena } from '../../../../lib/kernel/byte-arena.ts';
 import { toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
@@ -30,7 +29,7 @@ export interface Subscription extends Interval {
   readonly subscribers: Set<Subscriber>;
   idleCount: number;
   /** All its events from `firstRevision` on. */
-  events: SharedEvent[];
+  readonly events: SharedEvent[];
   firstRevision: number;
 }
 
@@ -42,7 +41,7 @@ interface SharedEvent {
 }
 
 /** The heap memory of an event's objects, and of a reference to it. */
-const EVENT_OVERHEAD_BYTES = 192;
+const EVENT_OVERHEAD_BYTES = 384;
 const REFERENCE_BYTES = 8;
 /** Bounds the time that one page takes if it matches thousands of different ranges. */
 const MATCHES_MAX = 256 * 1024;
@@ -57,8 +56,6 @@ export class Subscriptions {
   readonly #tree = new IntervalTree<Subscription>();
   /** The subscriptions that have events. */
   readonly #holding = new Set<Subscription>();
-  readonly #arena = new ByteArena();
-  readonly #allocate = (bytes: number): Uint8Array => this.#arena.allocate(bytes);
 
   constructor(revision: number) {
     this.revision = revision;
@@ -111,12 +108,10 @@ export class Subscriptions {
   read({ subscription, next }: Subscriber, bytesMax: number): Batch {
     const { events: kept, firstRevision } = subscription;
     assert(next >= firstRevision, 'A watch that has fallen behind must read its backlog');
-    const eventAt = (at: number): SharedEvent => must(kept[at], 'An event must exist');
     const events: Uint8Array[] = [];
     let [bytes, lastRevision] = [0, 0];
-    let at = search(kept.length, (one) => eventAt(one).revision < next);
-    for (; at < kept.length; at += 1) {
-      const { revision, encoded } = eventAt(at);
+    for (let at = countBefore(kept, next); at < kept.length; at += 1) {
+      const { revision, encoded } = eventAt(kept, at);
       if (bytes >= bytesMax && revision > lastRevision) return { events, lastRevision };
       events.push(encoded);
       bytes += ITEM_BYTES + encoded.length;
@@ -145,16 +140,24 @@ export class Subscriptions {
   skip(revision: number): void {
     this.wakeAll();
     this.revision = revision;
-    for (const subscription of this.#tree) this.#drop(subscription);
+    for (const subscription of this.#tree) {
+      this.#drop(subscription);
+      subscription.firstRevision = revision + 1;
+    }
   }
 
   wakeAll(): void {
     for (const subscription of this.#tree) wake(subscription, this.revision + 1);
   }
 
-  /** Frees all memory. Only the watches that are due may then have a backlog. */
-  dropEvents(): void {
-    for (const subscription of this.#holding) this.#drop(subscription);
+  /** Drops the oldest events beyond this size. A watch that still needs them has a backlog. */
+  trim(bytesMax: number): void {
+    while (this.bytes > bytesMax) {
+      let oldest = this.revision;
+      for (const { events } of this.#holding) oldest = Math.min(oldest, events[0]?.revision ?? 0);
+      const middle = oldest + Math.floor((this.revision - oldest) / 2);
+      for (const subscription of this.#holding) this.#drop(subscription, middle);
+    }
   }
 
   #distribute(event: Event, revision: number, subscriptions: readonly Subscription[]): void {
@@ -175,7 +178,7 @@ export class Subscriptions {
   }
 
   #share(event: Event, revision: number, prevKv: boolean): SharedEvent {
-    const encoded = encodeEvent(event, { prevKv, allocate: this.#allocate });
+    const encoded = encodeEvent(event, { prevKv, isKept: true });
     this.bytes += EVENT_OVERHEAD_BYTES + encoded.length;
     return { revision, encoded, holders: 0 };
   }
@@ -185,16 +188,24 @@ export class Subscriptions {
     if (events.length > 0 && idleCount === subscribers.size) this.#drop(subscription);
   }
 
-  #drop(subscription: Subscription): void {
-    for (const event of subscription.events) {
+  #drop(subscription: Subscription, lastRevision = this.revision): void {
+    const { events } = subscription;
+    for (const event of events.splice(0, countBefore(events, lastRevision + 1))) {
       event.holders -= 1;
       this.bytes -= REFERENCE_BYTES;
       if (event.holders === 0) this.bytes -= EVENT_OVERHEAD_BYTES + event.encoded.length;
+      subscription.firstRevision = event.revision + 1;
     }
-    subscription.events = [];
-    subscription.firstRevision = this.revision + 1;
-    this.#holding.delete(subscription);
+    if (events.length === 0) this.#holding.delete(subscription);
   }
+}
+
+function eventAt(events: readonly SharedEvent[], at: number): SharedEvent {
+  return must(events[at], 'The index of an event must be within its subscription');
+}
+
+function countBefore(events: readonly SharedEvent[], revision: number): number {
+  return search(events.length, (at) => eventAt(events, at).revision < revision);
 }
 
 function wake(subscription: Subscription, revision: number): void {
