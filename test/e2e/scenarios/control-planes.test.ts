@@ -41,7 +41,7 @@ const PACE_MS = 4_000;
  * The workers offer eight cores, and the requests divide the two real ones. With less, a data pod
  * stalls for seconds when all API servers reconnect to it at once.
  */
-const CPU = { database: '1400m', tenant: '30m', controllers: '15m', proxy: '250m' };
+const CPU = { database: '1200m', tenant: '30m', controllers: '15m', proxy: '200m' };
 const OUTAGE_MS_MAX = 5_000;
 const MEASURE_MS = 30_000;
 const WAIT = { withinMs: 300_000, pollMs: 3_000 };
