@@ -1,8 +1,6 @@
-// The encoded keys that a node's ranges have read last. A change never changes, so nothing is
-// invalidated. The keys of one range are adjacent in a slab, so the next range sends whole slabs
-// without a copy. A slab is never overwritten, because responses refer to it.
+// The encoded keys that a node's ranges have read last. A change never changes, so an entry is
+// valid for as long as its change exists.
 
-import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
@@ -11,6 +9,7 @@ import { EncodedList } from '../../../../lib/wire/protobuf/encoded-list.ts';
 import type { RecordReader } from '../../../core/storage/write-buffer.ts';
 import type { Change } from '../state/keys/change.ts';
 import { type Revisions, toKeyValue } from '../state/revisions.ts';
+import { CachePartition } from './cache-partition.ts';
 
 export interface KeyValueCacheOptions {
   readonly clock: Pick<Clock, 'now'>;
@@ -25,18 +24,6 @@ export interface Source {
 
 export type KeyValues = EncodedList<KeyValue>;
 
-/** The slabs of one replica. An address is `SLAB_BYTES` times a slab's number, plus an offset. */
-interface Partition {
-  /** Oldest first. */
-  readonly slabs: { readonly bytes: Uint8Array; readonly createdAt: number }[];
-  /** The number of the oldest slab. It starts at 1, because the address 0 means none. */
-  first: number;
-  bytes: number;
-  /** The used part of the newest slab. */
-  end: number;
-}
-
-const SLAB_BYTES = 64 * 1024;
 const CACHE_BYTES_MAX = 64 * 1024 * 1024;
 /** After this time a slab makes room first, or a deleted keyspace would keep its share forever. */
 const AGE_MS_MAX = 10 * 60_000;
@@ -57,9 +44,9 @@ export function encodeItem(kv: KeyValue): Uint8Array {
 
 export class KeyValueCache {
   readonly #options: KeyValueCacheOptions;
-  readonly #partitions = new WeakMap<Revisions, Partition>();
+  readonly #partitions = new WeakMap<Revisions, CachePartition>();
   /** The partitions that have slabs. */
-  readonly #used = new Set<Partition>();
+  readonly #used = new Set<CachePartition>();
   #bytes = 0;
   #hits = 0;
   #misses = 0;
@@ -71,17 +58,20 @@ export class KeyValueCache {
   /** Returns true if it had to read the value. Throws CorruptRecordError. */
   addTo(list: KeyValues, change: Change, { revisions, flushed }: Source): boolean {
     const partition = this.#partitionOf(revisions);
-    const isMiss = change.cachedAt < partition.first * SLAB_BYTES;
-    if (isMiss) {
-      this.#misses += 1;
-      const kvs = [toKeyValue(change, revisions.valueOf(change, flushed))];
-      RangeResponse.encodeInto({ kvs }, (bytes) => this.#allocate(partition, change, bytes));
-    } else this.#hits += 1;
-    const { cachedAt } = change;
-    const number = Math.floor(cachedAt / SLAB_BYTES);
-    const slab = must(partition.slabs[number - partition.first], 'A cached key must have a slab');
-    list.add(slab.bytes, cachedAt - number * SLAB_BYTES);
-    return isMiss;
+    if (partition.addTo(list, change.id)) {
+      this.#hits += 1;
+      return false;
+    }
+    this.#misses += 1;
+    const { clock, bytesMax } = this.#options;
+    const kvs = [toKeyValue(change, revisions.valueOf(change, flushed))];
+    this.#bytes -= partition.bytes;
+    RangeResponse.encodeInto({ kvs }, (length) => partition.allocate(change.id, length, clock));
+    this.#bytes += partition.bytes;
+    this.#used.add(partition);
+    partition.addTo(list, change.id);
+    while (this.#bytes > bytesMax) this.#evict(this.#victim(partition));
+    return true;
   }
 
   publishGauges(): void {
@@ -93,54 +83,30 @@ export class KeyValueCache {
     this.#misses = 0;
   }
 
-  #partitionOf(revisions: Revisions): Partition {
-    let partition = this.#partitions.get(revisions);
-    if (partition === undefined) {
-      partition = { slabs: [], first: 1, bytes: 0, end: 0 };
-      this.#partitions.set(revisions, partition);
-    }
+  #partitionOf(revisions: Revisions): CachePartition {
+    const known = this.#partitions.get(revisions);
+    if (known !== undefined) return known;
+    const partition = new CachePartition();
+    revisions.index.onAdded = (id) => partition.forget(id);
+    this.#partitions.set(revisions, partition);
     return partition;
   }
 
-  /** An item that exceeds a slab gets its own, and so starts at 0. */
-  #allocate(partition: Partition, change: Change, length: number): Uint8Array {
-    const { slabs } = partition;
-    const newest = slabs.at(-1)?.bytes;
-    const fits = newest !== undefined && partition.end + length <= newest.length;
-    const slab = fits ? newest : this.#addSlab(partition, Math.max(SLAB_BYTES, length));
-    change.cachedAt = (partition.first + slabs.length - 1) * SLAB_BYTES + partition.end;
-    partition.end += length;
-    return slab.subarray(partition.end - length, partition.end);
-  }
-
-  #addSlab(partition: Partition, length: number): Uint8Array {
-    const { clock, bytesMax } = this.#options;
-    while (this.#bytes > 0 && this.#bytes + length > bytesMax) this.#evict(this.#victim(partition));
-    const bytes = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer);
-    partition.slabs.push({ bytes, createdAt: clock.now() });
-    partition.end = 0;
-    partition.bytes += length;
-    this.#bytes += length;
-    this.#used.add(partition);
-    return bytes;
-  }
-
   /** An old slab, or else the largest partition: a large list leaves the others an equal share. */
-  #victim(growing: Partition): Partition {
+  #victim(growing: CachePartition): CachePartition {
     const expiredAt = this.#options.clock.now() - AGE_MS_MAX;
     let largest = growing;
     for (const one of this.#used) {
-      if (must(one.slabs[0], 'A used partition must have a slab').createdAt < expiredAt) return one;
+      if (one.oldestAt < expiredAt) return one;
       if (one.bytes > largest.bytes) largest = one;
     }
     return largest;
   }
 
-  #evict(partition: Partition): void {
-    const { length } = must(partition.slabs.shift(), 'A used partition must have a slab').bytes;
-    partition.first += 1;
-    partition.bytes -= length;
-    this.#bytes -= length;
+  #evict(partition: CachePartition): void {
+    this.#bytes -= partition.bytes;
+    partition.dropOldest();
+    this.#bytes += partition.bytes;
     if (partition.bytes === 0) this.#used.delete(partition);
   }
 }

@@ -15,7 +15,7 @@ export interface NewChange extends Position {
 
 /** The offsets in a row. */
 const [REVISION, CREATE_REVISION, VERSION, LEASE] = [0, 8, 16, 24];
-const [SUB_REVISION, VALUE_BYTES, KEY, PREVIOUS, CACHED_AT, ROW_BYTES] = [32, 36, 40, 44, 48, 56];
+const [SUB_REVISION, VALUE_BYTES, KEY, PREVIOUS, ROW_BYTES] = [32, 36, 40, 44, 48];
 const NONE = 0xffff_ffff;
 
 export class Tables {
@@ -46,7 +46,6 @@ export class Change implements NewChange {
     changes.setUint32(id, VALUE_BYTES, fields.valueBytes);
     changes.setUint32(id, KEY, keyId);
     changes.setUint32(id, PREVIOUS, previous?.id ?? NONE);
-    changes.setFloat64(id, CACHED_AT, 0);
     keys.setNewest(keyId, id);
     return new Change(tables, id);
   }
@@ -92,15 +91,6 @@ export class Change implements NewChange {
   get previous(): Change | undefined {
     const id = this.#tables.changes.uint32(this.id, PREVIOUS);
     return id === NONE ? undefined : new Change(this.#tables, id);
-  }
-
-  /** The change's address in the node's `KeyValueCache`, or 0. No result depends on it. */
-  get cachedAt(): number {
-    return this.#tables.changes.float64(this.id, CACHED_AT);
-  }
-
-  set cachedAt(address: number) {
-    this.#tables.changes.setFloat64(this.id, CACHED_AT, address);
   }
 
   /** Frees the row of the previous change, which must have no predecessor itself. */
