@@ -38,9 +38,13 @@ export class EncodedList<Message> implements Iterable<Message> {
     this.bytes += this.#end - start;
   }
 
+  /** Adds all items of a buffer that holds nothing else. */
+  addEncoded(items: Uint8Array): void {
+    for (let at = 0; at < items.length; at = this.#end) this.add(items, at);
+  }
+
   addAll(other: EncodedList<Message>): void {
-    for (const part of other.#parts())
-      for (let at = 0; at < part.length; at = this.#end) this.add(part, at);
+    for (const part of other.#parts()) this.addEncoded(part);
   }
 
   /** The bytes of a field with this tag. A part with another tag is copied. */

@@ -37,9 +37,11 @@ export function noKeyValues(): KeyValues {
   return new EncodedList(KeyValue);
 }
 
-/** The key as an item of `RangeResponse.kvs`, for one that is not cached. */
-export function encodeItem(kv: KeyValue): Uint8Array {
-  return RangeResponse.encode({ kvs: [kv] });
+/** For keys that are not cached. */
+export function encodeKeyValues(kvs: readonly KeyValue[]): KeyValues {
+  const list = noKeyValues();
+  list.addEncoded(RangeResponse.encode({ kvs }));
+  return list;
 }
 
 export class KeyValueCache {

@@ -2,6 +2,7 @@
 
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
+import type { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import { RangeRequest_SortTarget as Target } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceRangePage } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { encodedKeyBytes } from '../encoded-size.ts';
@@ -9,7 +10,7 @@ import { ITEM_BYTES, PAGE_KEYS, pageBytesOf } from '../etcd-limits.ts';
 import type { Change } from '../state/keys/change.ts';
 import { rangeOf } from '../state/positions.ts';
 import { toKeyValue } from '../state/revisions.ts';
-import { encodeItem, noKeyValues } from './key-value-cache.ts';
+import { encodeKeyValues, noKeyValues } from './key-value-cache.ts';
 import { isFiltered, type PageQuery, type RangeSource, remainingKeys } from './range-order.ts';
 
 /** Keys that need no read share a step up to this cost, because a step costs more than one. */
@@ -39,6 +40,8 @@ export function* readRangePage(
     const [valueBytes, lease] = [keysOnly ? 0 : change.valueBytes, leaseOf(change)];
     return encodedKeyBytes({ keyBytes, valueBytes, createRevision, modRevision, version, lease });
   };
+  /** Keys without values need no read, so they bypass the cache. */
+  const bare: KeyValue[] = [];
   let spent = 0;
   keys: for (const { changes, cost } of batches) {
     yield cost;
@@ -46,25 +49,27 @@ export function* readRangePage(
       page.more = left <= 0;
       if (page.more) break keys;
       left -= 1;
-      page.isLast &&= page.totalBytes < pageBytes && kvs.length < PAGE_KEYS;
+      page.isLast &&= page.totalBytes < pageBytes && kvs.length + bare.length < PAGE_KEYS;
       // The first page keeps iterating when it is full, to measure the size of the complete result.
       if (!page.isLast && !isFirst) break keys;
       if (isFirst && !needsCount) page.count += 1;
-      page.totalBytes += ITEM_BYTES + change.keyBytes + (keysOnly ? 0 : change.valueBytes);
+      const bytes = change.keyBytes + (keysOnly ? 0 : change.valueBytes);
+      page.totalBytes += ITEM_BYTES + bytes;
       if (!page.isLast) {
         page.encodedBytes += measure(change);
         continue;
       }
-      if (keysOnly) kvs.add(encodeItem({ ...toKeyValue(change, EMPTY), lease: leaseOf(change) }));
+      if (keysOnly) bare.push(toKeyValue(change, EMPTY, leaseOf(change)));
       const hasRead = !keysOnly && cache.addTo(kvs, change, source);
-      spent += (hasRead || keysOnly ? RECORD_COST : ITEM_COST) + kvs.bytes - page.encodedBytes;
-      page.encodedBytes = kvs.bytes;
+      spent += (hasRead ? RECORD_COST : ITEM_COST) + bytes;
       if (!hasRead && spent < STEP_COST) continue;
       yield spent;
       spent = 0;
     }
   }
   endPage?.(page.isLast);
-  if (spent > 0) yield spent;
+  if (keysOnly) page.kvs = encodeKeyValues(bare);
+  page.encodedBytes += page.kvs.bytes;
+  if (spent > 0) yield spent + bare.length * RECORD_COST;
   return page;
 }

@@ -251,8 +251,8 @@ function sizeOf({ keyBytes, valueBytes }: Change): number {
   return keyBytes + valueBytes;
 }
 
-export function toKeyValue(change: Change, value: Uint8Array): KeyValue {
-  const { createRevision, revision: modRevision, version, lease } = change;
+export function toKeyValue(change: Change, value: Uint8Array, lease = change.lease): KeyValue {
+  const { createRevision, revision: modRevision, version } = change;
   return { key: mapKeyBytes(change.key), createRevision, modRevision, version, value, lease };
 }
 
