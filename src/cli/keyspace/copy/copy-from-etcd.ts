@@ -48,6 +48,8 @@ export interface Load extends Copy {
 }
 
 export const LOAD_BATCH = { itemsMax: KEYSPACE_LOAD_ITEMS_MAX, bytesMax: 1024 * 1024 };
+/** The cluster replicates one batch while the next is read and sent. */
+const LOADS_IN_FLIGHT = 2;
 const DELETION_POLL_MS = 200;
 
 export async function copyFromEtcd(
@@ -160,16 +162,31 @@ async function loadAll(load: Load): Promise<Tally> {
   const tally = new Tally();
   let leases = 0;
   const pages = etcd.content(load.revision);
-  for await (const page of pages) {
-    await checkSizes(load, { page, rest: pages });
-    tally.add(page.keys);
-    leases += page.leases.length;
-    const known = summary.size === undefined ? tally : { ...summary, ...summary.size };
-    const indexBytes = known.keyBytes + (known.keys + leases) * INDEX_ENTRY_BYTES;
-    checkQuota(load, { keys: known.keys, sizeBytes: known.sizeBytes, indexBytes });
-    for (const batch of loadBatchesOf(page, LOAD_BATCH))
-      await service.load({ name, source, ...batch }, limit());
-    load.onProgress({ done: tally.keys, total: summary.keys });
+  /** Oldest first. */
+  const loading: Promise<void>[] = [];
+  const drainTo = async (count: number): Promise<void> => {
+    while (loading.length > count) await loading.shift();
+  };
+  try {
+    for await (const page of pages) {
+      await checkSizes(load, { page, rest: pages });
+      tally.add(page.keys);
+      leases += page.leases.length;
+      const known = summary.size === undefined ? tally : { ...summary, ...summary.size };
+      const indexBytes = known.keyBytes + (known.keys + leases) * INDEX_ENTRY_BYTES;
+      checkQuota(load, { keys: known.keys, sizeBytes: known.sizeBytes, indexBytes });
+      for (const batch of loadBatchesOf(page, LOAD_BATCH)) {
+        const loaded = service.load({ name, source, ...batch }, limit());
+        loaded.catch(() => {}); // `drainTo` reports the failure.
+        loading.push(loaded);
+        // A load skips a key whose lease has not arrived yet.
+        await drainTo(batch.leases.length > 0 ? 0 : LOADS_IN_FLIGHT - 1);
+      }
+      load.onProgress({ done: tally.keys, total: summary.keys });
+    }
+    await drainTo(0);
+  } finally {
+    await Promise.allSettled(loading);
   }
   return tally;
 }
