@@ -132,7 +132,8 @@ try {
   });
   assert.equal((await clients[0].increment('counter')).value, 1n);
   await withTenantAt(0, pass('The cluster version is raised'));
-  if (tenant) console.log(`A keyspace has served ${tenant.steps} lists and updates meanwhile.`);
+  if (tenant)
+    console.log(`A keyspace has served ${tenant.steps} lists, updates and events meanwhile.`);
   await grpc?.finish();
   await load.stop();
   assert.deepEqual(load.failures, []);
