@@ -78,9 +78,9 @@ export async function measureOperations(
     const nodes = await PlainNodes.prepare({ nodes: MEMBERS });
     const ours = await measure(run, {
       ...(await startKeyspace(nodes)),
-      command: ([verb = '', ...args]) => [
+      command: ([verb, ...args]) => [
         ...[process.execPath, MKV, `--endpoint=${nodes.url(0)}`],
-        ...['keyspace', verb, 'default', ...args],
+        ...[verb === 'put' ? 'set' : 'get', '--keyspace=default', ...args],
       ],
       restartLast: () => nodes.kill(MEMBERS - 1).then(() => nodes.start(MEMBERS - 1)),
     });
