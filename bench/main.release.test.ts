@@ -106,6 +106,17 @@ describe('npm run bench', { timeout: 1_800_000 }, () => {
     });
   }
 
+  test('measures each operation beside etcd', { skip: GO.skip }, async () => {
+    const options = ['--operations', '--data', '25MB', '--output', 'json'];
+    const { operations } = await reportOf(startProgram([BENCH, ...options]));
+    assert.ok(isObject(operations));
+    const { ours, etcd } = operations;
+    assert.ok(isObject(ours) && isObject(etcd));
+    assert.deepEqual(Object.keys(ours), Object.keys(etcd));
+    for (const [name, cost] of [...Object.entries(ours), ...Object.entries(etcd)])
+      assert.ok(isObject(cost) && Number(cost['ms']) > 0, name);
+  });
+
   test('measures idle tenants, and a quiet one beside each load', { skip: GO.skip }, async () => {
     const options = '--tenants --size 2 --keys 500 --seconds 2 --rounds 1 --output json';
     const { tenants } = await reportOf(startProgram([BENCH, ...options.split(' ')]));
