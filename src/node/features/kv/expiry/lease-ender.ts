@@ -2,11 +2,11 @@
 // because the keys may be in shards that are unavailable.
 
 import { formatLeaseId, type LeaseId } from '../../../../lib/api/kv/lease-id.ts';
-import { UPDATE_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardAddress } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { WriteRequests } from '../keys/write-requests.ts';
+import { isExpiryMarked } from './expiry-mark.ts';
 import type { Leases } from './leases.ts';
 
 export interface LeaseEnderOptions extends Pick<StoreContext, 'clock' | 'observer' | 'failed'> {
@@ -49,7 +49,7 @@ export class LeaseEnder {
 
   async #run({ shardId, generation }: ShardAddress, lease: LeaseId): Promise<void> {
     const { writes, leases, clock, observer, clusterVersion } = this.#options;
-    const isMarked = clusterVersion() >= UPDATE_VERSION;
+    const isMarked = isExpiryMarked(clusterVersion());
     // Propose locally and do not route, because a new leader must apply its own grace period.
     const command = { type: 'expire-lease', generation, lease, isMarked } as const;
     const result = await writes.transact({ shardId, command }, clock.now() + COMMAND_MS);

@@ -5,7 +5,6 @@
 import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
 import { EMPTY, keyAfter } from '../../../../lib/kernel/bytes.ts';
 import type { Timer } from '../../../../lib/kernel/clock.ts';
-import { UPDATE_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Term } from '../../../../lib/kernel/ids.ts';
 import type { Semaphore } from '../../../../lib/kernel/semaphore.ts';
@@ -17,6 +16,7 @@ import type { WriteRequests } from '../keys/write-requests.ts';
 import { type KvReplica, type KvShards, leaderTime, withTime } from '../kv-shards.ts';
 import { deadlineOf, type TimerChange } from '../state/expiry/timers.ts';
 import type { LockWaits } from '../transactions/lock-waits.ts';
+import { isExpiryMarked } from './expiry-mark.ts';
 import { HeldTimers } from './held-timers.ts';
 import type { LeaseEnder } from './lease-ender.ts';
 import { OverdueKeys } from './overdue-keys.ts';
@@ -222,7 +222,7 @@ export class ShardExpirer {
 
   async #expireKeys(keys: readonly Uint8Array[]): Promise<void> {
     const { writes, observer, clusterVersion } = this.#options;
-    const isMarked = clusterVersion() >= UPDATE_VERSION;
+    const isMarked = isExpiryMarked(clusterVersion());
     const command = { type: 'expire', generation: this.#generation, keys, isMarked } as const;
     const request = { shardId: this.#replica.shardId, command, heldSince: this.#runStartedAt };
     const result = await writes.transact(request, this.#deadline());
