@@ -2,7 +2,7 @@
 // range and members. The first replica to reach an index defines the expected state there.
 
 import { isKeyspaceShard } from '../../../src/lib/api/keyspace/keyspace-name.ts';
-import { rangeContains, toHex } from '../../../src/lib/kernel/bytes.ts';
+import { EMPTY, rangeContains, toHex } from '../../../src/lib/kernel/bytes.ts';
 import { type LogIndex, PROPHET_SHARD, type ShardId } from '../../../src/lib/kernel/ids.ts';
 import { KeyspaceState } from '../../../src/lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
@@ -82,7 +82,8 @@ function recordsOf(machine: StoredMachine, shard: StoredShard, meta: ShardMeta):
 
 /** The records above a keyspace's revision belong to later entries, and are compared with those. */
 function spilledOf({ machineRecords, machineState }: StoredShard, { id }: ShardMeta): number {
-  if (machineState === undefined) return 0;
-  const state = KeyspaceState.decode(openRecord(machineStateKey(id), machineState).payload);
+  // A new shard has no record yet, and its first commands can spill too.
+  const payload = machineState ? openRecord(machineStateKey(id), machineState).payload : EMPTY;
+  const state = KeyspaceState.decode(payload);
   return spilledRanges(id, state).reduce((sum, range) => sum + machineRecords.sumWithin(range), 0);
 }
