@@ -9,7 +9,7 @@ import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import { toShard } from '../../../../lib/wire/protobuf/shard-codec.ts';
 import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
 import { NEW_CONF_VERSION, type ShardMeta } from '../../../core/shard/model/shard-meta.ts';
-import type { LocalStore } from '../../../core/store/local-store.ts';
+import type { Store } from '../../../core/store/store.ts';
 import type { PeerAccess } from '../../../prophet/client/address-book.ts';
 import type { ProphetService } from '../../../prophet/client/prophet-calls.ts';
 import type { CatalogEntry } from '../../../prophet/protocol.ts';
@@ -23,7 +23,7 @@ export interface KeyspaceShardsOptions extends PeerAccess {
   readonly router: KeyspaceRouter;
   readonly prophet: ProphetService;
   readonly clusterVersion: () => number;
-  readonly store: Pick<LocalStore, 'storeId'>;
+  readonly store: Pick<Store, 'storeId' | 'context'>;
   readonly catalog: Pick<CatalogLink, 'createReplica'>;
 }
 
@@ -123,7 +123,8 @@ export class KeyspaceShards {
     const request = { case: 'createReplica', value: { shard: toShard(shard) } } as const;
     for (const { storeId: toStoreId } of shard.replicas) {
       const address = addressBook.addressOf(toStoreId);
-      if (toStoreId === store.storeId) catalog.createReplica(shard).catch(ignoreCallFailure);
+      if (toStoreId === store.storeId)
+        catalog.createReplica(shard).catch(ignoreCallFailure).catch(store.context.failed);
       else if (address !== undefined)
         transport.call(address, { request }, { toStoreId, deadline }).catch(ignoreCallFailure);
     }
