@@ -148,3 +148,8 @@ export function unshared(bytes: Uint8Array): Uint8Array {
 export function unsharedRange({ start, end }: KeyRange): KeyRange {
   return { start: unshared(start), end: unshared(end) };
 }
+
+/** A buffer of its own that is not zeroed, so the caller must expose only what it has written. */
+export function allocateBytes(length: number): Uint8Array {
+  return new Uint8Array(NodeBuffer.allocUnsafeSlow(length).buffer);
+}

@@ -3,6 +3,7 @@
 // to it.
 
 import { must } from '../../../../lib/kernel/assert.ts';
+import { allocateBytes } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { EncodedList } from '../../../../lib/wire/protobuf/encoded-list.ts';
 
@@ -52,7 +53,7 @@ export class CachePartition {
   allocate(id: number, length: number, clock: Pick<Clock, 'now'>): Uint8Array {
     let slab = this.#slabs.at(-1);
     if (slab === undefined || this.#end + length > slab.bytes.length) {
-      const bytes = new Uint8Array(Buffer.allocUnsafeSlow(Math.max(SLAB_BYTES, length)).buffer);
+      const bytes = allocateBytes(Math.max(SLAB_BYTES, length));
       slab = { bytes, createdAt: clock.now(), pages: [] };
       this.#slabs.push(slab);
       this.#end = 0;
