@@ -182,6 +182,8 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   readonly #session: SessionStamp | undefined;
   /** Nodes that failed this call since the last backoff. */
   #tried = NO_NODES;
+  /** The latest rejection, unless an attempt has since gone unanswered for its whole timeout. */
+  #rejection: MatrixError | undefined;
   /** The generation of the credentials after this call reloaded them, which it does once. */
   #reloaded: Promise<number> | undefined;
 
@@ -230,14 +232,18 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   }
 
   /** Returns true to back off instead of failing over: after OVERLOADED, others may be busy too. */
-  learn({ code }: MatrixError, { address }: NodeStream): boolean {
+  learn(error: MatrixError, { address }: NodeStream): boolean {
+    const { code } = error;
     // The credentials were at fault and have been replaced, so the same node may be tried again.
     if (code === 'UNAUTHENTICATED') return false;
     this.#tried = new Set([...this.#tried, address]);
     if (code === 'TIMEOUT') {
-      this.#context.nodes.suspect(address);
-      this.#context.nodes.checkConnections();
-    }
+      const { clock, nodes } = this.#context;
+      nodes.suspect(address);
+      nodes.checkConnections();
+      // An attempt that the deadline has cut short explains nothing.
+      if (clock.now() < this.request.deadline) this.#rejection = undefined;
+    } else this.#rejection = error;
     return code === 'OVERLOADED';
   }
 
@@ -271,12 +277,12 @@ class NodeSearch implements RetryPolicy<NodeStream, Result> {
   }
 
   timeout(options: MatrixErrorOptions): MatrixError {
-    const { cause } = options;
+    const cause = this.#rejection ?? options.cause;
     const reason = cause instanceof MatrixError ? cause.text : this.#context.nodes.failureReason;
     // A busy node looks the same from here as one that hangs, or waits for the shard's leader.
     const hasTimedOut = hasCode(cause, 'TIMEOUT');
     const hint = hasTimedOut ? '. The node or the shard is overloaded or unreachable' : '';
     const text = `No node completed the call in time: ${reason}${hint}`;
-    return new MatrixError('TIMEOUT', text, options);
+    return new MatrixError('TIMEOUT', text, { ...options, cause });
   }
 }

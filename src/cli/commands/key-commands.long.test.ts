@@ -108,10 +108,7 @@ test('scan stops at the limit and reports whether more keys exist, and its JSON 
   ]);
 });
 
-/**
- * The time may also end in the middle of an attempt, and then nobody knows: such a run is made
- * again.
- */
+/** On a busy machine, the first response can miss the timeout. Such a run is repeated. */
 async function lastWordOn(args: string[]): ReturnType<typeof mkv> {
   const result = await mkv(args);
   return result.notes.includes('No response from') ? await lastWordOn(args) : result;

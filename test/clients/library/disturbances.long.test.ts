@@ -5,7 +5,10 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Client } from '../../../src/client/client.ts';
 import type { Dial } from '../../../src/client/ports.ts';
+import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { Error as ErrorMessage } from '../../../src/lib/wire/gen/matrixkv/v1/shard_pb.ts';
+import { encodeError } from '../../../src/lib/wire/protobuf/error-codec.ts';
 import { NodeCluster } from '../../node/cluster/node-cluster.ts';
 import { SimulatedClock } from '../../sim/world/simulated-clock.ts';
 
@@ -126,6 +129,37 @@ describe('Client', () => {
       assert.ok(slowestMs < 2200, `${slowestMs}`);
     });
   }
+
+  test("reports a node's reason, unless the node has been silent for an attempt timeout", async () => {
+    const cluster = await NodeCluster.start(1);
+    const value = ErrorMessage.decode(encodeError(new MatrixError('UNAVAILABLE', 'Restart me')));
+    let rejections = 0;
+    const dial: Dial = (address, events) =>
+      cluster.dialFrom('client')(address, {
+        onDrain: () => events.onDrain(),
+        onEnd: () => events.onEnd(),
+        onClose: (error) => events.onClose(error),
+        onFrame: (frame) => {
+          const answers = frame.answers.flatMap((answer) => {
+            if (answer.result.case !== 'get') return [answer];
+            return rejections-- > 0
+              ? [{ ...answer, result: { case: 'error' as const, value } }]
+              : [];
+          });
+          events.onFrame({ ...frame, answers });
+        },
+      });
+    const clock = new SimulatedClock({ scheduler: cluster.scheduler });
+    const kv = new Client({ clock, random: new SeededRandom(1), dial }, { endpoints: ['n1'] });
+    await cluster.settle(kv.put('a', '1'));
+    for (const [timeoutMs, text] of [
+      [1000, /Restart me$/],
+      [5000, /No response from n1/],
+    ] as const) {
+      rejections = 1;
+      await assert.rejects(cluster.settle(kv.get('a', { timeoutMs })), { code: 'TIMEOUT', text });
+    }
+  });
 
   test('is unaffected by a graceful shutdown of its node', async () => {
     const { cluster, kv } = await clusterWithClient(3, ['n1', 'n2', 'n3']);

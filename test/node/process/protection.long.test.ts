@@ -12,7 +12,7 @@ import { call } from '../../harness/http-calls.ts';
 import { LocalCluster } from '../../harness/local-cluster.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
-import { eventually } from '../../harness/until.ts';
+import { eventually, until } from '../../harness/until.ts';
 
 const REMEDY = /--auth.*mkv unprotect/;
 
@@ -70,8 +70,11 @@ test('without --auth, a node rejects every protocol until `mkv unprotect`', asyn
     ]) {
       assert.equal(await grpcStatus(port, path), status.UNAVAILABLE, port + path);
     }
-    // This uses the native protocol.
-    assert.match((await mkv(['get', 'k', '-e', port, '--timeout=2s'])).notes, REMEDY, port);
+    // This uses the native protocol. On a busy machine, the first response can miss the timeout.
+    await until({ what: `${port} names the remedy`, withinMs: 60_000 }, async () => {
+      const { notes } = await mkv(['get', 'k', '-e', port, '--timeout=1s']);
+      return REMEDY.test(notes) ? '' : `the remedy in "${notes}"`;
+    });
   }
   // A peer could read all keys, so it needs a certificate even with `prefer`.
   assert.equal(await grpcStatus(peerUrl, '/matrixkv.v1.Peer/Exchange'), status.UNAUTHENTICATED);
