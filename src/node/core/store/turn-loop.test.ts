@@ -74,7 +74,8 @@ test('a held loop can be stopped', async () => {
   const loop = loopOn(new StandingClock(), new MemoryEngine());
   loop.suspend();
   const waiting = loop.submit([]);
-  await Promise.all([loop.stop(), assert.rejects(waiting, /is stopped/)]);
+  await Promise.all([loop.stop(), assert.rejects(waiting, { code: 'UNAVAILABLE' })]);
+  await assert.rejects(loop.nextTurn(), { code: 'UNAVAILABLE' });
 });
 
 test('stop() waits for the write in flight without polling', async () => {

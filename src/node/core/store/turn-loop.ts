@@ -9,6 +9,7 @@
 
 import { assert } from '../../../lib/kernel/assert.ts';
 import { CorruptionError } from '../../../lib/kernel/corruption.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ShardMeta } from '../shard/model/shard-meta.ts';
 import type { Replica } from '../shard/replica.ts';
 import type { Effect, Turn } from '../shard/turn.ts';
@@ -122,7 +123,7 @@ export class TurnLoop {
   ): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#isStopped) {
-        reject(new Error('The store is stopped'));
+        reject(stopped());
         return;
       }
       add({ operations, resolve, reject });
@@ -147,7 +148,7 @@ export class TurnLoop {
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#running;
-    this.#rejectAll([], new Error('The store is stopped'));
+    this.#rejectAll([], stopped());
   }
 
   #schedule(): void {
@@ -320,4 +321,9 @@ function isForLog({ operations }: Submission): boolean {
 
 function isSubmission(entry: Replica | Submission): entry is Submission {
   return 'operations' in entry;
+}
+
+/** A closed engine has the same code, so background work treats both as a failed call. */
+function stopped(): MatrixError {
+  return new MatrixError('UNAVAILABLE', 'The store is stopped');
 }

@@ -23,7 +23,7 @@ export interface KeyspaceShardsOptions extends PeerAccess {
   readonly router: KeyspaceRouter;
   readonly prophet: ProphetService;
   readonly clusterVersion: () => number;
-  readonly store: Pick<Store, 'storeId' | 'context'>;
+  readonly store: Pick<Store, 'storeId'>;
   readonly catalog: Pick<CatalogLink, 'createReplica'>;
 }
 
@@ -123,8 +123,7 @@ export class KeyspaceShards {
     const request = { case: 'createReplica', value: { shard: toShard(shard) } } as const;
     for (const { storeId: toStoreId } of shard.replicas) {
       const address = addressBook.addressOf(toStoreId);
-      if (toStoreId === store.storeId)
-        catalog.createReplica(shard).catch(ignoreCallFailure).catch(store.context.failed);
+      if (toStoreId === store.storeId) catalog.createReplica(shard).catch(ignoreCallFailure);
       else if (address !== undefined)
         transport.call(address, { request }, { toStoreId, deadline }).catch(ignoreCallFailure);
     }
