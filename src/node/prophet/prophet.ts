@@ -45,6 +45,8 @@ import { describeCluster, describeStores, descriptorOf } from './status.ts';
 
 /** A store counts as alive for this long after a heartbeat. It sends one every second. */
 const ALIVE_MS = 3_000;
+/** A round that is this late shows that the process was paused or its event loop blocked. */
+const STALL_MS = 1_000;
 
 export interface ProphetOptions {
   readonly clock: Clock;
@@ -77,7 +79,13 @@ export class Prophet {
 
   start(): void {
     const { clock, config } = this.#options;
-    this.#timer ??= every(clock, config.scheduleIntervalMs, () => this.tick());
+    let tickedAt = clock.now();
+    this.#timer ??= every(clock, config.scheduleIntervalMs, () => {
+      const lateMs = clock.now() - tickedAt - config.scheduleIntervalMs;
+      tickedAt = clock.now();
+      if (lateMs >= STALL_MS) this.#leadership?.heartbeats.noteStall(lateMs);
+      this.tick();
+    });
   }
 
   /** Stops scheduling. Proposals in flight end at their own deadlines. */

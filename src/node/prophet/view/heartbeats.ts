@@ -88,6 +88,9 @@ export class Heartbeats {
   quotaBytes = 0;
   readonly #options: HeartbeatsOptions;
   readonly #contactAt = new Map<StoreId, number>();
+  /** How long this leader has stalled in all, and that total at each store's last contact. */
+  #stalledMs = 0;
+  readonly #stalledMsAtContact = new Map<StoreId, number>();
   readonly #stats = new Map<StoreId, StoreStats>();
   readonly #incarnations = new Map<StoreId, number>();
   readonly #statuses = new Map<ShardId, ShardStatus>();
@@ -109,6 +112,12 @@ export class Heartbeats {
   /** Marks a store as up when it registers, before it has sent any statistics. */
   noteStore(storeId: StoreId, now: number): void {
     this.#contactAt.set(storeId, now);
+    this.#stalledMsAtContact.set(storeId, this.#stalledMs);
+  }
+
+  /** A stalled leader receives no heartbeats, so that time does not count against the stores. */
+  noteStall(durationMs: number): void {
+    this.#stalledMs += durationMs;
   }
 
   /** Records a heartbeat. Returns false for an older incarnation, which is fenced (ADR 0008). */
@@ -116,7 +125,7 @@ export class Heartbeats {
     const newest = this.#incarnations.get(request.storeId) ?? 0;
     if (request.incarnation < newest) return false;
     this.#incarnations.set(request.storeId, request.incarnation);
-    this.#contactAt.set(request.storeId, now);
+    this.noteStore(request.storeId, now);
     this.#stats.set(request.storeId, {
       shards: request.shards,
       capacityBytes: request.capacityBytes,
@@ -257,9 +266,10 @@ export class Heartbeats {
   }
 
   liveness(storeId: StoreId, now: number): Liveness {
-    const heartbeatAgeMs = this.heartbeatAgeMs(storeId, now);
-    if (heartbeatAgeMs >= this.#options.config.storeDownMs) return 'down';
-    return heartbeatAgeMs >= this.#options.config.storeDisconnectedMs ? 'disconnected' : 'up';
+    const stalledMs = this.#stalledMs - (this.#stalledMsAtContact.get(storeId) ?? 0);
+    const silentMs = this.heartbeatAgeMs(storeId, now) - stalledMs;
+    if (silentMs >= this.#options.config.storeDownMs) return 'down';
+    return silentMs >= this.#options.config.storeDisconnectedMs ? 'disconnected' : 'up';
   }
 
   stats(storeId: StoreId): StoreStats {
