@@ -20,12 +20,13 @@ async function run(steps: readonly Step[], context: Partial<PlanContext> = {}) {
 
 test('the steps after a failure run, and every result is saved', async () => {
   const { outcomes, saved, results } = await run([
-    { name: 'a', command: 'false; true' },
+    { name: 'a', command: 'echo cause; false; true' },
     { name: 'b', command: 'true', needs: [() => 'Go is missing'] },
     { name: 'c', command: 'true' },
   ]);
   assert.deepEqual(outcomes, ['failed', 'skipped', 'passed']);
   assert.deepEqual(saved, outcomes);
+  assert.match(describeResults(results, 61), /^=== a failed\ncause\n\nSTEP/);
   assert.match(describeResults(results, 61), /^all +1:01\n\nSkipped:\n {2}b: Go is missing$/m);
 });
 

@@ -43,7 +43,8 @@ export function describeResults(results: readonly StepResult[], totalSeconds: nu
       return `  ${outcome === 'skipped' ? name : `${part} of ${name}`}: ${reason}\n`;
     }),
   );
-  return skips.length === 0 ? table : `${table}\nSkipped:\n${skips.join('')}`;
+  const tails = results.map(({ name, tail }) => (tail ? `=== ${name} failed\n${tail}\n` : ''));
+  return tails.join('') + table + (skips.length === 0 ? '' : `\nSkipped:\n${skips.join('')}`);
 }
 
 function clockOf(seconds: number | undefined): string {

@@ -23,6 +23,8 @@ export interface StepResult {
   readonly seconds?: number;
   /** The reason for each test that did not run, or for the whole step. */
   readonly skips?: readonly string[];
+  /** The end of a failed step's output, which later steps push out of view. */
+  readonly tail?: string;
 }
 
 export interface StepContext {
@@ -33,6 +35,7 @@ export interface StepContext {
 /** A line of the `spec` reporter of node:test. */
 const SKIPPED_TEST = /^ *﹣ (?<name>.*?) \([\d.]+ms\) # (?<reason>.*)$/gm;
 const LOWEST_PRIORITY = 19;
+const TAIL_LINES = 60;
 
 export async function runStep(step: Step, { write, signal }: StepContext): Promise<StepResult> {
   const { name, command, needs = [], isBackground = false } = step;
@@ -66,7 +69,9 @@ export async function runStep(step: Step, { write, signal }: StepContext): Promi
 
   // Some commands exit with 0 after Ctrl-C, although they have done only a part of their work.
   const outcome = signal.aborted ? 'interrupted' : code === 0 ? 'passed' : 'failed';
-  return { name, outcome, seconds: (performance.now() - begun) / 1000, skips: skipsIn(output) };
+  const seconds = (performance.now() - begun) / 1000;
+  const tail = output.split('\n').slice(-TAIL_LINES).join('\n');
+  return { name, outcome, seconds, skips: skipsIn(output), ...(outcome === 'failed' && { tail }) };
 }
 
 async function lowerPriority(pid: number): Promise<void> {
