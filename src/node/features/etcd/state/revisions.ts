@@ -253,7 +253,7 @@ function sizeOf({ keyBytes, valueBytes }: Change): number {
 
 export function toKeyValue(change: Change, value: Uint8Array, lease = change.lease): KeyValue {
   const { createRevision, revision: modRevision, version } = change;
-  return { key: mapKeyBytes(change.key), createRevision, modRevision, version, value, lease };
+  return { key: change.keyView, createRevision, modRevision, version, value, lease };
 }
 
 function count(usage: Usage, change: Change, sign: 1 | -1): void {

@@ -84,6 +84,10 @@ export class Change implements NewChange {
     return this.#tables.keys.textOf(this.keyId);
   }
 
+  get keyView(): Uint8Array {
+    return this.#tables.keys.bytesOf(this.keyId);
+  }
+
   get keyBytes(): number {
     return this.#tables.keys.lengthOf(this.keyId);
   }
