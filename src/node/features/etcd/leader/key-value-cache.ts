@@ -1,6 +1,7 @@
 // The encoded keys that a node's ranges have read last. A change never changes, so an entry is
 // valid for as long as its change exists.
 
+import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import { KeyValue } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
@@ -74,6 +75,14 @@ export class KeyValueCache {
     partition.addTo(list, change.id);
     while (this.#bytes > bytesMax) this.#evict(this.#victim(partition));
     return true;
+  }
+
+  /** A copy, so that it keeps no slab alive. Throws CorruptRecordError. */
+  valueOf(change: Change, source: Source): Uint8Array {
+    const list = noKeyValues();
+    this.addTo(list, change, source);
+    const [kv] = list;
+    return Buffer.from(must(kv, 'The list must have the added key').value);
   }
 
   publishGauges(): void {

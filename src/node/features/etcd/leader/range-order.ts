@@ -97,7 +97,8 @@ function* batchesOf(ids: Uint32Array, { index }: Revisions): Generator<Batch> {
 }
 
 /** Returns the change ids in the requested order. Ties stay in ascending key order. */
-function* sorted(query: PageQuery, { revisions, flushed, charge }: RangeSource): Steps<number[]> {
+function* sorted(query: PageQuery, source: RangeSource): Steps<number[]> {
+  const { revisions, cache, charge } = source;
   const { request } = query;
   const { sortTarget, sortOrder, limit } = request;
   const wanted = limit > 0 ? limit + 1 : Number.POSITIVE_INFINITY;
@@ -116,7 +117,7 @@ function* sorted(query: PageQuery, { revisions, flushed, charge }: RangeSource):
         visits += 1 + (change.valueBytes >> 10);
         if (visits > VISITED_KEYS_MAX) throw etcdError('tooManyKeys');
         charge(ITEM_BYTES + change.valueBytes);
-        values.set(change.id, revisions.valueOf(change, flushed));
+        values.set(change.id, cache.valueOf(change, source));
         yield RECORD_COST + change.valueBytes;
       }
       if (lastWanted === undefined || compare(change.id, lastWanted) < 0) ids.push(change.id);
