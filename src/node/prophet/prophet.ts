@@ -68,6 +68,8 @@ export class Prophet {
   readonly #slowLeader = new SlowLeader();
   /** The volatile state of the term in which this member leads, or last led. */
   #leadership: Leadership | undefined;
+  /** The time of the last round or call, while the rounds run. */
+  #activeAt: number | undefined;
   #timer: Timer | undefined;
 
   constructor(options: ProphetOptions) {
@@ -79,19 +81,15 @@ export class Prophet {
 
   start(): void {
     const { clock, config } = this.#options;
-    let tickedAt = clock.now();
-    this.#timer ??= every(clock, config.scheduleIntervalMs, () => {
-      const lateMs = clock.now() - tickedAt - config.scheduleIntervalMs;
-      tickedAt = clock.now();
-      if (lateMs >= STALL_MS) this.#leadership?.heartbeats.noteStall(lateMs);
-      this.tick();
-    });
+    this.#activeAt = clock.now();
+    this.#timer ??= every(clock, config.scheduleIntervalMs, () => this.tick());
   }
 
   /** Stops scheduling. Proposals in flight end at their own deadlines. */
   stop(): void {
     this.#timer?.cancel();
     this.#timer = undefined;
+    this.#activeAt = undefined;
     this.#leadership = undefined;
     resetGauges(this.#options.observer.metrics);
   }
@@ -119,7 +117,7 @@ export class Prophet {
     const { registrations, heartbeats } = this.#lead();
     const now = this.#options.clock.now();
     const storeId = await registrations.admit(state, request, {
-      isAlive: (id) => heartbeats.heartbeatAgeMs(id, now) < ALIVE_MS,
+      isAlive: (id) => heartbeats.silentMs(id, now) < ALIVE_MS,
       propose: () => this.#propose({ type: 'register-store', ...request }, deadline),
       reinstate: (id) => this.#reinstate(id, deadline),
     });
@@ -480,6 +478,7 @@ export class Prophet {
 
   /** The leader state of the current term. Each new term starts with an empty one. */
   #currentLeadership(): Leadership | undefined {
+    this.#detectStall();
     const { isReadyLeader, term } = this.#options.group.status();
     if (!isReadyLeader) {
       if (this.#leadership !== undefined) {
@@ -500,6 +499,15 @@ export class Prophet {
       propose: this.#propose,
     });
     return this.#leadership;
+  }
+
+  /** Runs before calls too, because after a stall they may precede the late round. */
+  #detectStall(): void {
+    if (this.#activeAt === undefined) return;
+    const { clock, config } = this.#options;
+    const lateMs = clock.now() - this.#activeAt - config.scheduleIntervalMs;
+    this.#activeAt = clock.now();
+    if (lateMs >= STALL_MS) this.#leadership?.heartbeats.noteStall(lateMs);
   }
 }
 

@@ -59,6 +59,11 @@ class HandClock implements Clock {
     return this.#timers.some((timer) => timer.at <= this.#now);
   }
 
+  /** The timers that become due wait for the next `pass`. */
+  stall(ms: number): void {
+    this.#now += ms;
+  }
+
   pass(ms: number): void {
     this.#now += ms;
     const due = this.#timers.filter((timer) => timer.at <= this.#now);

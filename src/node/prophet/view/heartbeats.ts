@@ -265,9 +265,14 @@ export class Heartbeats {
     return now - (this.#contactAt.get(storeId) ?? this.#options.startedAt);
   }
 
-  liveness(storeId: StoreId, now: number): Liveness {
+  /** The age of the last heartbeat, without the leader's own stalls. */
+  silentMs(storeId: StoreId, now: number): number {
     const stalledMs = this.#stalledMs - (this.#stalledMsAtContact.get(storeId) ?? 0);
-    const silentMs = this.heartbeatAgeMs(storeId, now) - stalledMs;
+    return this.heartbeatAgeMs(storeId, now) - stalledMs;
+  }
+
+  liveness(storeId: StoreId, now: number): Liveness {
+    const silentMs = this.silentMs(storeId, now);
     if (silentMs >= this.#options.config.storeDownMs) return 'down';
     return silentMs >= this.#options.config.storeDisconnectedMs ? 'disconnected' : 'up';
   }
