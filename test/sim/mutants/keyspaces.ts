@@ -16,8 +16,8 @@ export const KEYSPACES: readonly Mutant[] = [
     edits: [
       {
         file: STREAM,
-        replace: 'this.#joined.sender.requestedProgress = status.header.revision;',
-        by: '{ if ([...this.#watches.values()].every((one) => one.next <= status.header.revision)) sink.send({ header: status.header, watchId: NO_WATCH }); }',
+        replace: 'this.#joined?.sender.requestProgress(status.header.revision);',
+        by: '{ if (this.#joined && [...this.#watches.values()].every((one) => one.next <= status.header.revision)) sink.send({ header: status.header, watchId: NO_WATCH }); }',
       },
     ],
     scenario: 'keyspaces',

@@ -62,8 +62,11 @@ const CROWD_PAUSE_MS = 25;
 export class EventSender {
   /** The watches that are not idle. */
   readonly due = new Set<Watch>();
-  /** The revision that the response to a progress request must reach. */
-  requestedProgress: number | undefined;
+  /**
+   * The revisions that the responses to the oldest and the newest open progress request must reach.
+   * Kubernetes repeats its request every 100 ms, so a lagging feed may never reach the newest.
+   */
+  requestedProgress: { readonly oldest: number; readonly newest: number } | undefined;
   isProgressDue = false;
   /** Set while a large revision is sent, between whose pages no other response may come. */
   sendingLarge: Promise<void> | undefined;
@@ -76,6 +79,11 @@ export class EventSender {
   isUnchecked({ authTag }: Watch): boolean {
     const { feed, call } = this.#options;
     return authTag !== feed.authTag && call.identity !== undefined;
+  }
+
+  requestProgress(revision: number): void {
+    const { oldest = revision } = this.requestedProgress ?? {};
+    this.requestedProgress = { oldest, newest: revision };
   }
 
   /** Sends one batch of events to each watch that is due, and then any progress. */
@@ -210,9 +218,11 @@ export class EventSender {
     // A client would resume a watch that starts in the future too early (etcd#20221).
     const isCurrent = ({ isIdle, next, request }: Watch): boolean =>
       isIdle && next <= revision + 1 && request.startRevision <= revision;
-    const isRequested = revision >= (this.requestedProgress ?? Number.POSITIVE_INFINITY);
+    const { requestedProgress: requested } = this;
+    const isRequested = requested !== undefined && revision >= requested.oldest;
     if (isRequested && this.due.size === 0 && watches.values().every(isCurrent)) {
       this.requestedProgress = undefined;
+      if (requested.newest > revision) this.requestProgress(requested.newest);
       if (watches.size > 0) sink.send({ header, watchId: NO_WATCH });
     }
     if (!this.isProgressDue) return;

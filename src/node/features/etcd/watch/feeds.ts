@@ -71,6 +71,8 @@ export class Feeds {
       this.#feeds.set(keyspace, feed);
       feed.start();
     }
+    // The leader has just sent the header, while an idle keyspace's poll takes seconds to return.
+    feed.isLeaderless = false;
     feed.listeners.add(listener);
     return feed;
   }
