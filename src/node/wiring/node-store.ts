@@ -40,7 +40,8 @@ const TIMING = {
   tickMs: 50,
   heartbeatTicks: 3,
   electionTicks: 20,
-  silenceTicks: 26,
+  // The first tick may follow a message at once, so 27 ticks last at least 1.3 s.
+  silenceTicks: 27,
   quietTicks: 60,
   skipsCommitBroadcast: true,
 };

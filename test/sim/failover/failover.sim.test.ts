@@ -9,7 +9,8 @@ import { measureOutage, testOutages } from './outage.ts';
 import { Tenants } from './tenants.ts';
 
 testOutages([5]);
-testBusyClusters([1]);
+// With seed 4, a stall follows a long turn, and the node is silent for 1,295 ms.
+testBusyClusters([4]);
 
 test('a node without replicas finds the successor of a hung leader as soon', async () => {
   const outage = { fault: 'hang', turnMs: 0, shortTurns: 0, isRemote: true } as const;

@@ -21,7 +21,7 @@ import type { ReplicaDescriptor } from '../shard/model/shard-meta.ts';
 import type { Replica, ReplicaTiming } from '../shard/replica.ts';
 import { describeShard } from './describe-shard.ts';
 import type { LocalShard } from './local-store.ts';
-import type { PeerSilence } from './peer-silence.ts';
+import { CAMPAIGN_TICKS_MAX, type PeerSilence } from './peer-silence.ts';
 import type { RaftMessages } from './raft-messages.ts';
 import type { StoreContext } from './store-context.ts';
 import { isDue } from './tick-meter.ts';
@@ -227,9 +227,8 @@ export class Hibernation {
 
   /** Wakes a replica as if an election timeout had already elapsed without contact. */
   #suspect(idle: Hibernating): void {
-    const { electionTicks, heartbeatTicks } = this.#options.timing;
-    if (this.#isLeaderUnreachable(idle)) idle.replica.leaderLost(heartbeatTicks);
-    else idle.replica.wake(electionTicks);
+    if (this.#isLeaderUnreachable(idle)) idle.replica.leaderLost(CAMPAIGN_TICKS_MAX);
+    else idle.replica.wake(this.#options.timing.electionTicks);
     this.#wake(idle);
   }
 

@@ -16,6 +16,8 @@ interface Peer {
   isSilent: boolean;
 }
 
+/** The followers of a silent store's leaders campaign within this many ticks. */
+export const CAMPAIGN_TICKS_MAX = 2;
 /** Beyond this limit, the store that made contact first is forgotten until its next message. */
 const PEERS_MAX = 10_000;
 

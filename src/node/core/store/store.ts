@@ -41,7 +41,7 @@ import type {
   StoreListener,
   StoreStep,
 } from './local-store.ts';
-import { PeerSilence } from './peer-silence.ts';
+import { CAMPAIGN_TICKS_MAX, PeerSilence } from './peer-silence.ts';
 import { RaftMessages } from './raft-messages.ts';
 import { confirmTerms, type TermPeers, type TermQuery } from './reads/confirm-terms.ts';
 import { FollowerReads } from './reads/follower-reads.ts';
@@ -485,7 +485,7 @@ export class Store implements LocalStore {
   #peerSilent(storeId: StoreId): void {
     for (const replica of this.#host.awake()) {
       if (replica.leader !== replicaOn(replica.meta, storeId)?.replicaId) continue;
-      replica.leaderLost(this.#options.timing.heartbeatTicks);
+      replica.leaderLost(CAMPAIGN_TICKS_MAX);
     }
   }
 

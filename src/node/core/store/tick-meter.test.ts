@@ -26,9 +26,9 @@ test('a timer that is nearly punctual gives no grace', () => {
 
 test('a stall counts less than the grace that it gives, and is not made up for', () => {
   const [stall, ...later] = measure([60_000, ...Array(80).fill(50)]);
-  assert.deepEqual(stall, { ticks: 6, graceTicks: 16 });
+  assert.deepEqual(stall, { ticks: 6, graceTicks: 15 });
   assert.ok(later.every(({ ticks }) => ticks === 1));
-  assert.deepEqual([later.at(39)?.graceTicks, later.at(-1)?.graceTicks], [16, 0]);
+  assert.deepEqual([later.at(39)?.graceTicks, later.at(-1)?.graceTicks], [15, 0]);
 });
 
 test('a slow write gives the grace of a late timer, and a usual one gives none', () => {
@@ -37,7 +37,7 @@ test('a slow write gives the grace of a late timer, and a usual one gives none',
     meter.wrote(durationMs);
     return meter.measure(0).graceTicks;
   });
-  assert.deepEqual(graces, [0, 4, 16]);
+  assert.deepEqual(graces, [0, 4, 15]);
 });
 
 test('isDue() holds if the ticks reach or pass a multiple of the interval', () => {

@@ -12,7 +12,7 @@ const TICKS_MAX = 6;
 /** The grace, as a multiple of the timer's delay. A round trip takes about this many turns. */
 const GRACE_FACTOR = 4;
 /** More would delay a failover that long turns have made slow already. */
-const GRACE_TICKS_MAX = 16;
+const GRACE_TICKS_MAX = 15;
 /** A delay determines the grace for one to two periods of this many ticks. */
 const PERIOD_TICKS = 40;
 
