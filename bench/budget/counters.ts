@@ -4,6 +4,8 @@ import { readFileSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { getHeapStatistics } from 'node:v8';
 import { SystemClock } from '../../src/lib/kernel/clock.ts';
+import { PUNCTUAL_TICK } from '../../src/node/core/raft/election-timer.ts';
+import { TickMeter } from '../../src/node/core/store/tick-meter.ts';
 import type { NodeObserver } from '../../src/node/wiring/observer.ts';
 
 export interface Costs {
@@ -22,6 +24,8 @@ let areClocksStopped = false;
 const { after, now } = SystemClock.prototype;
 SystemClock.prototype.after = (delayMs, callback) =>
   after(delayMs, () => areClocksStopped || callback());
+// A store batches differently after a late tick, and would keep doing so once its clock stops.
+TickMeter.prototype.measure = () => PUNCTUAL_TICK;
 
 /** Heartbeats and other periodic work would otherwise count for more on a slower machine. */
 export function stopClocks(): void {
