@@ -445,7 +445,7 @@ const SCENARIOS = {
   /** One process is paused in an otherwise healthy cluster. */
   sleepers: {
     scene: { keys: 2, faultsMs: 9_000, onBegin: watchSleeper('three') },
-    strikes: [[{ type: 'pause', node: 'three', forMs: 2_000 }]],
+    strikes: [[{ type: 'pause', node: 'three', forMs: 3_000 }]],
     fromMs: 3_000,
     gapMsMax: 4_000,
   },
