@@ -63,9 +63,12 @@ export class ElectionTimer {
     this.#lease = this.#options.electionTicks;
   }
 
-  /** The leader is known to be down: drops the lease and times out after a short random delay. */
-  lostLeader(ticksMax = this.#roundTicks): void {
+  dropLease(): void {
     this.#lease = NO_LEASE;
+  }
+
+  /** The leader is known to be down: times out after a short random delay. */
+  lostLeader(ticksMax = this.#roundTicks): void {
     this.#isLeaderLost = true;
     this.#remaining = Math.min(this.#remaining, between(this.#options.random, 1, ticksMax));
   }

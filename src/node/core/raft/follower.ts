@@ -105,7 +105,11 @@ export class Follower {
   leaderLost(ticksMax?: number): void {
     this.#isHibernating = false;
     this.#leader = NO_ID;
-    this.#core.timer.lostLeader(ticksMax);
+    const { timer, hasYielded } = this.#core;
+    timer.dropLease();
+    // A rival that noticed the loss earlier still goes first.
+    if (hasYielded) timer.shorten();
+    else timer.lostLeader(ticksMax);
   }
 
   /**

@@ -98,6 +98,17 @@ test('a follower that has lost its leader waits for no grace', () => {
   );
 });
 
+test('a follower that has granted a pre-vote lets the rival go first, even if it then loses its leader', () => {
+  const raft = follower();
+  raft.tick({ ticks: 10, graceTicks: 0 });
+  raft.step({ from: 3, to: 1, term: 2, type: 'pre-vote', last: LAST });
+  const hasCampaigned = (): boolean => {
+    raft.leaderLost();
+    return raft.role !== 'follower';
+  };
+  assert.equal(ticksUntil(raft, 20, hasCampaigned), 25);
+});
+
 test('a late tick sends one heartbeat to each follower, however many were missed', () => {
   const raft = leader();
   raft.tick({ ticks: 6, graceTicks: 20 });
