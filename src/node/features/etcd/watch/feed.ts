@@ -85,7 +85,8 @@ export class Feed {
         if (signal.aborted) return;
         // A slow leader must not end the watches, or their clients add load by listing again.
         this.isLeaderless = error.code !== 'OVERLOADED' && !(await leaders.hasLeader(keyspace));
-        await sleep(clock, RETRY_MS, signal);
+        // A poll that has used up its time needs no backoff.
+        if (clock.now() < deadline) await sleep(clock, RETRY_MS, signal);
       }
       this.#notify();
     }
