@@ -64,6 +64,7 @@ const OPERATIONS = {
   login: 'repeated login, 4 clients',
 } as const;
 const COMMANDS = { 'CLI put': ['put', 'cli', 'v'], 'CLI get': ['get', 'cli'] } as const;
+const NO_COST: Cost = { ms: Number.NaN, cpuMs: Number.NaN };
 const COMMAND_RUNS = 5;
 const RESTART_MS_MAX = 300_000;
 
@@ -97,7 +98,7 @@ export async function measureOperations(
 
 export function formatOperations({ ours, etcd }: OperationCosts): string {
   const rows = Object.entries(ours).map(([name, { ms, cpuMs }]) => {
-    const other = etcd[name] ?? { ms: Number.NaN, cpuMs: Number.NaN };
+    const other = etcd[name] ?? NO_COST;
     return [name, ...[ms, other.ms, other.ms / ms, cpuMs / other.cpuMs].map(formatNumber)];
   });
   return formatTable(['operation', 'MatrixKV ms', 'etcd ms', 'speed', 'ratio of CPU time'], rows);
@@ -115,19 +116,33 @@ async function measure(
       stop.throwIfAborted();
       progress.step(text);
       const plan = JSON.stringify({ name, endpoints, pids, keys });
-      costs[text] = JSON.parse(await lastLineOf([program, 'operation', plan]));
+      costs[text] = await lastLineOf([program, 'operation', plan]).then(JSON.parse, reportFailure);
     }
     for (const [text, args] of Object.entries(COMMANDS)) {
-      const times: number[] = [];
-      while (times.length < COMMAND_RUNS)
-        times.push(await timeOf(() => lastLineOf(subject.command(args))));
-      costs[text] = { ms: median(times), cpuMs: Number.NaN };
+      costs[text] = await timeCommand(subject.command(args)).catch(reportFailure);
     }
-    costs['restart after a kill'] = { ms: await timeOf(() => restart(subject)), cpuMs: Number.NaN };
+    const restarted = timeOf(() => restart(subject));
+    costs['restart after a kill'] = await restarted.then(
+      (ms) => ({ ...NO_COST, ms }),
+      reportFailure,
+    );
     return costs;
   } finally {
     await subject.close();
   }
+}
+
+/** An overloaded system may fail one operation, which must not discard all other results. */
+function reportFailure(error: Error): Cost {
+  process.stderr.write(`${error.message}\n`);
+  process.exitCode = 1;
+  return NO_COST;
+}
+
+async function timeCommand(command: readonly string[]): Promise<Cost> {
+  const times: number[] = [];
+  while (times.length < COMMAND_RUNS) times.push(await timeOf(() => lastLineOf(command)));
+  return { ...NO_COST, ms: median(times) };
 }
 
 /** Ends when the member serves a linearizable read. */

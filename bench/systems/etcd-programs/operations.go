@@ -219,7 +219,8 @@ func (s *session) cpuMs() (sum float64) {
 // expireLeases measures from the end of a fifth as many leases as there are keys, each with one key.
 func expireLeases(s *session) {
 	count := s.Keys / 5
-	end := time.Now().Add(5*time.Second + time.Duration(count)*400*time.Microsecond)
+	// No lease may end while others are still granted.
+	end := time.Now().Add(5*time.Second + time.Duration(count)*800*time.Microsecond)
 	var next atomic.Int64
 	inParallel(256, func(int) {
 		for i := next.Add(1); i <= int64(count); i = next.Add(1) {
