@@ -108,10 +108,17 @@ test('scan stops at the limit and reports whether more keys exist, and its JSON 
   ]);
 });
 
-/** On a busy machine, the first response can miss the timeout. Such a run is repeated. */
-async function lastWordOn(args: string[]): ReturnType<typeof mkv> {
-  const result = await mkv(args);
-  return result.notes.includes('No response from') ? await lastWordOn(args) : result;
+/**
+ * The timeout can end in the middle of an attempt. The write's outcome is then unknown whatever the
+ * node replies, and so is the reason if it was the first attempt. Such a run is repeated.
+ */
+async function runUntilAnswered(args: string[], outcome: Outcome): Promise<Result> {
+  for (let run = 1; ; run++) {
+    const result = await mkv(args);
+    const wasCutShort =
+      result.notes.includes('No response from') || (outcome !== 'unknown' && result.code === 4);
+    if (!wasCutShort || run === 20) return result;
+  }
 }
 
 test('an error is printed as one sentence or as JSON, with an exit code', async () => {
@@ -136,7 +143,7 @@ test('an error is printed as one sentence or as JSON, with an exit code', async 
     ['TIMEOUT', 'unknown', 4],
   ] as const) {
     fail(code, outcome);
-    const result = await lastWordOn(['set', 'k', 'v', '--timeout', '300ms']);
+    const result = await runUntilAnswered(['set', 'k', 'v', '--timeout', '300ms'], outcome);
     assert.equal(result.code, exitCode);
     assert.match(result.notes, new RegExp(`^mkv: .* in time: It is ${code}\\. .*mkv status.*\\.$`));
     assert.equal(result.notes.includes('The write may still be applied'), outcome === 'unknown');
