@@ -16,7 +16,7 @@ import { pageBytesOf } from '../etcd-limits.ts';
 import type { Items } from '../large-response.ts';
 import type { ThreadShare } from '../thread-share.ts';
 import { type Batch, encodeEvent, fragmentsOf } from './encoded-events.ts';
-import type { Feed } from './feed.ts';
+import { backOff, type Feed } from './feed.ts';
 import type { Feeds } from './feeds.ts';
 import type { Subscriber } from './subscriptions.ts';
 
@@ -49,7 +49,6 @@ export type CancelReason = Pick<WatchResponseInit, 'compactRevision' | 'cancelRe
 
 /** The id in a response that concerns all watches of the stream, or none. */
 export const NO_WATCH = -1n;
-export const RETRY_MS = 100;
 /** From this lag on, a response has the events of several revisions. */
 const BEHIND_REVISIONS = 16;
 /**
@@ -143,6 +142,7 @@ export class EventSender {
     const { clock, feeds, call, sink, feed, reader, cancel } = this.#options;
     const lastRevision = feed.header.revision;
     const backlog = { watch: watch.request, reader, firstRevision: watch.next, lastRevision };
+    const startedAt = clock.now();
     let isLarge = false;
     try {
       await runBudgeted({ clock, call, sink }, async (context) => {
@@ -154,7 +154,7 @@ export class EventSender {
       });
     } catch (error) {
       if (!(error instanceof MatrixError)) throw error;
-      await sleep(clock, RETRY_MS, call.signal);
+      await backOff(clock, startedAt, call.signal);
     }
     if (!isLarge || !this.due.has(watch)) return;
     this.sendingLarge = this.#sendLarge(watch).finally(() => {

@@ -27,6 +27,12 @@ export interface FeedOptions {
 const OVERDUE_MS = 3000;
 const RETRY_MS = 100;
 
+/** Spaces the attempts of a read for a watch. One that has failed slowly is repeated at once. */
+export async function backOff(clock: Clock, startedAt: number, signal: AbortSignal): Promise<void> {
+  const leftMs = startedAt + RETRY_MS - clock.now();
+  if (leftMs > 0) await sleep(clock, leftMs, signal);
+}
+
 export class Feed {
   /** The header at the feed's newest revision, which never decreases. */
   header: ResponseHeader;
@@ -62,7 +68,8 @@ export class Feed {
     const { clock, router, leaders, keyspace } = this.#options;
     const { signal } = this.#closed;
     while (!signal.aborted) {
-      const deadline = clock.now() + HISTORY_WAIT_MS + OVERDUE_MS;
+      const startedAt = clock.now();
+      const deadline = startedAt + HISTORY_WAIT_MS + OVERDUE_MS;
       const value = {
         from: after(this.header.revision),
         lastRevision: 0,
@@ -85,8 +92,7 @@ export class Feed {
         if (signal.aborted) return;
         // A slow leader must not end the watches, or their clients add load by listing again.
         this.isLeaderless = error.code !== 'OVERLOADED' && !(await leaders.hasLeader(keyspace));
-        // A poll that has used up its time needs no backoff.
-        if (clock.now() < deadline) await sleep(clock, RETRY_MS, signal);
+        await backOff(clock, startedAt, signal);
       }
       this.#notify();
     }
