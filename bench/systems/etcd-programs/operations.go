@@ -219,7 +219,6 @@ func (s *session) cpuMs() (sum float64) {
 // expireLeases measures from the end of a fifth as many leases as there are keys, each with one key.
 func expireLeases(s *session) {
 	count := s.Keys / 5
-	// No lease may end while others are still granted.
 	end := time.Now().Add(5*time.Second + time.Duration(count)*800*time.Microsecond)
 	var next atomic.Int64
 	inParallel(256, func(int) {
@@ -228,6 +227,9 @@ func expireLeases(s *session) {
 			must(s.Put(s.ctx, fmt.Sprint("leased-", i), "v", clientv3.WithLease(lease.ID)))
 		}
 	})
+	if time.Now().After(end) {
+		exitOn(errors.New("the first leases ended before the last one was granted"))
+	}
 	time.Sleep(time.Until(end))
 	s.once(func() {
 		for must(s.Get(s.ctx, "leased-", clientv3.WithPrefix(), clientv3.WithCountOnly())).Count > 0 {
