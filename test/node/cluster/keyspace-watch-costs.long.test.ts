@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { prefixEnd, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import {
   KV,
@@ -19,8 +20,8 @@ const { txn, deleteRange } = KV.methods;
 const numbers = (length: number) => Array.from({ length }, (_, number) => number);
 const prefixOf = (text: string) => ({ key: utf8(text), rangeEnd: prefixEnd(utf8(text)) });
 
-async function start() {
-  const keyspaces = await startKeyspaces();
+async function start(observer = NOOP_OBSERVER) {
+  const keyspaces = await startKeyspaces({}, { observer });
   const { cluster, call, stream } = keyspaces;
   await keyspaces.create('k', { retentionMs: 0 });
   /** Each revision has 100 puts. */
@@ -70,6 +71,24 @@ test('a change wakes only the streams that watch its key', async () => {
   await busy.untilEvents(20);
   // The timer for progress may fire once.
   assert.ok(rounds <= 20, `${rounds} rounds`);
+});
+
+test('the metric counts each event once for each watch, also in a large revision', async () => {
+  let sent = 0;
+  const series = (name: string) => ({
+    record: (events: number) => {
+      if (name === 'matrixkv_watch_events_total') sent += events;
+    },
+  });
+  const metrics = { ...NOOP_OBSERVER.metrics, series };
+  const { call, put, watchAll } = await start({ ...NOOP_OBSERVER, metrics });
+  const stream = await watchAll(
+    [false, true].map((fragment) => ({ ...ALL, prevKv: true, fragment })),
+  );
+  for (const number of numbers(16)) await put(String(number), 'v'.repeat(1_000_000));
+  await call(deleteRange, ALL);
+  await stream.untilEvents(64);
+  assert.equal(sent, 64);
 });
 
 test('watches that resume do not each read the changes of other keys', async (t) => {

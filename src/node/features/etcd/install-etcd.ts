@@ -113,7 +113,8 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const ports = new EtcdPorts(options);
   const shards = new KeyspaceShards({ ...options, router, catalog });
   const keyspaces = new KeyspaceAdmin({ ...options, router, shards });
-  const feeds = new Feeds({ clock, router, leaders, usage });
+  const { metrics } = store.context.observer;
+  const feeds = new Feeds({ clock, router, leaders, usage, metrics });
   const { operations } = options.router;
   const keys = new KeyReads({
     store,

@@ -168,7 +168,7 @@ export class EventSender {
     const { clock, feeds, call, sink, feed, reader, cancel } = this.#options;
     const { id: watchId, request, next: revision } = watch;
     const prevKv = wantsPrevKv(watch, revision);
-    const events = feeds.eventsOf({ ...request, prevKv }, revision, reader);
+    const { events, count } = feeds.eventsOf({ ...request, prevKv }, revision, reader);
     const header = { ...feed.header, revision };
     const sendPage = (page: Items<Event>, isLast: boolean): void => {
       if (page.length === 0 && !isLast) return;
@@ -179,6 +179,7 @@ export class EventSender {
     try {
       if (request.fragment) await readPages(events, { clock, call, sink }, sendPage);
       else await sink.sendLarge({ header, watchId, events }, call);
+      feeds.sentEvents.record(count());
       watch.next = revision + 1;
       watch.isQuiet = false;
     } catch (error) {
@@ -196,9 +197,10 @@ export class EventSender {
 
   /** Returns the cost. */
   #send(watch: Watch, { events, lastRevision }: Batch): number {
-    const { sink, feed } = this.#options;
+    const { sink, feeds, feed } = this.#options;
     watch.next = lastRevision + 1;
     if (events.length === 0) return 0;
+    feeds.sentEvents.record(events.length);
     watch.isQuiet = false;
     // Some clients resume after the revision of the header, so it must not be ahead of the events.
     const header = { ...feed.header, revision: lastRevision };

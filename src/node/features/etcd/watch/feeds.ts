@@ -3,6 +3,7 @@
 
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
+import type { Metrics, Series } from '../../../../lib/kernel/observer.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { FairQueue } from '../client/fair-queue.ts';
@@ -21,6 +22,7 @@ export interface FeedsOptions {
   readonly router: KeyspaceRouter;
   readonly leaders: LeaderMonitor;
   readonly usage: UsageMeter;
+  readonly metrics: Metrics;
 }
 
 /** The events of one watch, for complete revisions. */
@@ -41,6 +43,12 @@ export interface Backlog {
   readonly lastRevision: number;
 }
 
+interface LargeRevision {
+  readonly events: PagedList<Event>;
+  /** The number of events, once they have been read. */
+  count(): number;
+}
+
 const MIB = 1024 * 1024;
 /** The memory for the events of all feeds together, and of a single feed. */
 const FEEDS_BYTES = 16 * MIB;
@@ -52,6 +60,7 @@ const WATCH_BYTES = 512;
 const BACKLOG_READS_CAPACITY = 16;
 
 export class Feeds {
+  readonly sentEvents: Series;
   readonly #options: FeedsOptions;
   readonly #feeds = new Map<string, Feed>();
   readonly #reads: FairQueue;
@@ -59,6 +68,7 @@ export class Feeds {
 
   constructor(options: FeedsOptions) {
     this.#options = options;
+    this.sentEvents = options.metrics.series('matrixkv_watch_events_total');
     this.#reads = new FairQueue({ clock: options.clock, capacity: BACKLOG_READS_CAPACITY });
   }
 
@@ -127,9 +137,11 @@ export class Feeds {
   }
 
   /** The events of a revision for which `readBacklog` has returned `isLarge`. */
-  eventsOf(watch: WatchCreateRequest, revision: number, reader: number): PagedList<Event> {
-    return new PagedList((): ListCursor<Event> => {
+  eventsOf(watch: WatchCreateRequest, revision: number, reader: number): LargeRevision {
+    let count = 0;
+    const events = new PagedList((): ListCursor<Event> => {
       let from = after(revision - 1);
+      count = 0;
       return {
         get isDone() {
           return from.revision > revision;
@@ -143,10 +155,12 @@ export class Feeds {
           if (page.compacted > 0) throw etcdError('compacted');
           budget?.claim(page.events.reduce((sum, event) => sum + sizeOfEvent(event), 0));
           from = page.next ?? from;
+          count += page.events.length;
           return page.events;
         },
       };
     });
+    return { events, count: () => count };
   }
 
   /** The feeds that keep no events take no share. */
