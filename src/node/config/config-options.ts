@@ -229,7 +229,7 @@ export const OPTIONS = {
   'index-memory': {
     value: 'SIZE',
     default: 'auto',
-    help: 'memory that the indexes of all keyspaces may take on this node; auto: derived from --memory, the cgroup limit, the machine and the heap limit',
+    help: 'memory that the indexes of all keyspaces may take on this node, which also sizes their cache; auto: derived from --memory, the cgroup limit, the machine and the heap limit',
   },
   'log-level': { value: 'LEVEL', default: 'info', help: 'debug, info, warn or error' },
   'log-format': {
