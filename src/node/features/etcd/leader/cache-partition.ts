@@ -27,6 +27,8 @@ const PAGE_BYTES = 8 * PAGE_IDS + 256;
 
 export class CachePartition {
   bytes = 0;
+  /** Until this time, the cache adds no key to this partition. */
+  fullUntil = Number.NEGATIVE_INFINITY;
   /** Oldest first. */
   readonly #slabs: Slab[] = [];
   /** The number of the oldest slab. It starts at 1, because the address 0 means none. */

@@ -60,6 +60,16 @@ test("one keyspace's large list leaves the others their keys", () => {
   assert.ok(bytes() > 1.9 * MIB && bytes() <= 2 * MIB);
 });
 
+test('a list that exceeds the cache does not replace its own keys for a minute', () => {
+  const { clock, keyspaceOf } = start();
+  const { changes, list } = keyspaceOf(5000);
+  const [early, late] = [changes.slice(100, 900), changes.slice(-800)];
+  list();
+  assert.deepEqual([list(early).misses, list(late).misses, list(late).misses], [0, 800, 800]);
+  clock.advance(60_000);
+  assert.deepEqual([list(late).misses, list(late).misses], [800, 0]);
+});
+
 test('the keys that nobody has read for a long time make room first', () => {
   const { clock, keyspaceOf } = start();
   keyspaceOf(400).list();

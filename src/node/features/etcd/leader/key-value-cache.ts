@@ -28,6 +28,11 @@ export type KeyValues = EncodedList<KeyValue>;
 const CACHE_BYTES_MAX = 64 * 1024 * 1024;
 /** After this time a slab makes room first, or a deleted keyspace would keep its share forever. */
 const AGE_MS_MAX = 10 * 60_000;
+/**
+ * A keyspace replaces its own slabs only from this age on. A snapshot would otherwise turn all its
+ * data into slabs, which live long enough to wait for a full garbage collection.
+ */
+const AGE_MS_MIN = 60_000;
 
 /** The size of the cache follows the node's memory, like the allowance for the indexes. */
 export function cacheBytesOf(indexAllowanceBytes: number): number {
@@ -68,12 +73,20 @@ export class KeyValueCache {
     this.#misses += 1;
     const { clock, bytesMax } = this.#options;
     const kvs = [toKeyValue(change, revisions.valueOf(change, flushed))];
+    if (clock.now() < partition.fullUntil) {
+      list.addEncoded(RangeResponse.encode({ kvs }));
+      return true;
+    }
     this.#bytes -= partition.bytes;
     RangeResponse.encodeInto({ kvs }, (length) => partition.allocate(change.id, length, clock));
     this.#bytes += partition.bytes;
     this.#used.add(partition);
     partition.addTo(list, change.id);
-    while (this.#bytes > bytesMax) this.#evict(this.#victim(partition));
+    while (this.#bytes > bytesMax) {
+      const victim = this.#victim(partition);
+      if (victim === partition) partition.fullUntil = partition.oldestAt + AGE_MS_MIN;
+      this.#evict(victim);
+    }
     return true;
   }
 
