@@ -5,8 +5,10 @@ import { type TestContext, test } from 'node:test';
 import { prefixEnd, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { Lock } from '../../../src/lib/wire/gen/etcd/lock_pb.ts';
 import {
   KV,
+  Lease,
   Watch,
   type WatchCreateRequestInit,
   WatchResponse,
@@ -81,7 +83,7 @@ test('the metric counts each event once for each watch, also in a large revision
     },
   });
   const metrics = { ...NOOP_OBSERVER.metrics, series };
-  const { call, put, watchAll } = await start({ ...NOOP_OBSERVER, metrics });
+  const { cluster, call, put, watchAll, stream: open } = await start({ ...NOOP_OBSERVER, metrics });
   const stream = await watchAll(
     [false, true].map((fragment) => ({ ...ALL, prevKv: true, fragment })),
   );
@@ -89,6 +91,20 @@ test('the metric counts each event once for each watch, also in a large revision
   await call(deleteRange, ALL);
   await stream.untilEvents(64);
   assert.equal(sent, 64);
+  // The second caller waits with a watch of the node's own, which is no client's.
+  const lock = async (ID: bigint) => {
+    await call(Lease.methods.leaseGrant, { ID, TTL: 60 });
+    const waiter = open(Lock.methods.lock);
+    waiter.send({ name: utf8('lock'), lease: ID });
+    await cluster.run(500);
+    return waiter;
+  };
+  await lock(1n);
+  const second = await lock(2n);
+  await call(Lease.methods.leaseRevoke, { ID: 1n });
+  await cluster.settle(second.ended);
+  await stream.untilEvents(70);
+  assert.equal(sent, 70);
 });
 
 test('watches that resume do not each read the changes of other keys', async (t) => {

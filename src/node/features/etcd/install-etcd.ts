@@ -113,8 +113,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   const ports = new EtcdPorts(options);
   const shards = new KeyspaceShards({ ...options, router, catalog });
   const keyspaces = new KeyspaceAdmin({ ...options, router, shards });
-  const { metrics } = store.context.observer;
-  const feeds = new Feeds({ clock, router, leaders, usage, metrics });
+  const feeds = new Feeds({ clock, router, leaders, usage });
   const { operations } = options.router;
   const keys = new KeyReads({
     store,
@@ -128,7 +127,17 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     usage,
     memberId,
   });
-  const plain = etcdMethods({ ...options, router, keys, feeds, thread, leaders, ports });
+  const sentEvents = store.context.observer.metrics.series('matrixkv_watch_events_total');
+  const plain = etcdMethods({
+    ...options,
+    router,
+    keys,
+    feeds,
+    thread,
+    leaders,
+    ports,
+    sentEvents,
+  });
   const parts = { clock, keyspaces, leaders };
   const methods = options.createsDefault ? creatingDefault(plain, parts) : plain;
   const hosts = new HostNames({ clock, auth: router.auth, shards, leaders });

@@ -1,6 +1,7 @@
 // The methods of the etcd API, with their paths in the JSON gateway.
 
 import { must } from '../../../../lib/kernel/assert.ts';
+import type { Series } from '../../../../lib/kernel/observer.ts';
 import { Election } from '../../../../lib/wire/gen/etcd/election_pb.ts';
 import { Lock } from '../../../../lib/wire/gen/etcd/lock_pb.ts';
 import {
@@ -32,7 +33,9 @@ export interface MethodsOptions
     KvCallsOptions,
     LeaseCallsOptions,
     MemberListOptions,
-    Pick<QueueCallsOptions, 'feeds' | 'thread'> {}
+    Pick<QueueCallsOptions, 'feeds' | 'thread'> {
+  readonly sentEvents: Series;
+}
 
 export const ETCD_SERVICES: readonly Service[] = [
   KV,

@@ -205,8 +205,13 @@ export class QueueCalls {
       startRevision,
       fragment: true,
     };
+    const { clock, router, leaders, feeds, thread } = this.#options;
     const stream = new WatchStream({
-      ...this.#options,
+      clock,
+      router,
+      leaders,
+      feeds,
+      thread,
       call: { ...call, signal: ended.signal },
       sink: {
         ready: () => sink?.ready(),

@@ -4,6 +4,7 @@
 
 import { type Clock, sleep } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { Series } from '../../../../lib/kernel/observer.ts';
 import { ITEM_COST, RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type {
@@ -27,6 +28,7 @@ export interface EventSenderOptions {
   readonly call: EtcdCall;
   readonly sink: ResponseSink<WatchResponseInit>;
   readonly feed: Feed;
+  readonly sentEvents: Series | undefined;
   /** One id is enough, because the stream reads for one watch at a time. */
   readonly reader: number;
   readonly watches: ReadonlyMap<bigint, Watch>;
@@ -179,7 +181,7 @@ export class EventSender {
     try {
       if (request.fragment) await readPages(events, { clock, call, sink }, sendPage);
       else await sink.sendLarge({ header, watchId, events }, call);
-      feeds.sentEvents.record(count());
+      this.#options.sentEvents?.record(count());
       watch.next = revision + 1;
       watch.isQuiet = false;
     } catch (error) {
@@ -197,10 +199,10 @@ export class EventSender {
 
   /** Returns the cost. */
   #send(watch: Watch, { events, lastRevision }: Batch): number {
-    const { sink, feeds, feed } = this.#options;
+    const { sink, feed, sentEvents } = this.#options;
     watch.next = lastRevision + 1;
     if (events.length === 0) return 0;
-    feeds.sentEvents.record(events.length);
+    sentEvents?.record(events.length);
     watch.isQuiet = false;
     // Some clients resume after the revision of the header, so it must not be ahead of the events.
     const header = { ...feed.header, revision: lastRevision };

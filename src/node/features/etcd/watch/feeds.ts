@@ -3,7 +3,6 @@
 
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import type { Metrics, Series } from '../../../../lib/kernel/observer.ts';
 import type { Event } from '../../../../lib/wire/gen/etcd/mvcc_pb.ts';
 import type { WatchCreateRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { FairQueue } from '../client/fair-queue.ts';
@@ -22,7 +21,6 @@ export interface FeedsOptions {
   readonly router: KeyspaceRouter;
   readonly leaders: LeaderMonitor;
   readonly usage: UsageMeter;
-  readonly metrics: Metrics;
 }
 
 /** The events of one watch, for complete revisions. */
@@ -60,7 +58,6 @@ const WATCH_BYTES = 512;
 const BACKLOG_READS_CAPACITY = 16;
 
 export class Feeds {
-  readonly sentEvents: Series;
   readonly #options: FeedsOptions;
   readonly #feeds = new Map<string, Feed>();
   readonly #reads: FairQueue;
@@ -68,7 +65,6 @@ export class Feeds {
 
   constructor(options: FeedsOptions) {
     this.#options = options;
-    this.sentEvents = options.metrics.series('matrixkv_watch_events_total');
     this.#reads = new FairQueue({ clock: options.clock, capacity: BACKLOG_READS_CAPACITY });
   }
 
