@@ -32,7 +32,13 @@ function rig(callsMax: number, options: Partial<DeadlineQueueOptions> = {}) {
     await setImmediate();
     return events.splice(0).sort();
   };
-  return { clock, queue, call, endAfter };
+  /** Like `endAfter`, for all running calls. */
+  const endAll = (ms: number) => {
+    clock.advance(ms);
+    for (const end of ends.splice(0)) end();
+    return endAfter(0);
+  };
+  return { clock, queue, call, endAfter, endAll };
 }
 
 test('a backlog that drains in time is served in order, however long it waits', async () => {
@@ -120,4 +126,20 @@ test('a serial queue starts fewer calls at a time if their deadlines are short',
   call('patient', { timeoutMs: 10_000 });
   const rejected = ['b OVERLOADED not-applied', 'c OVERLOADED not-applied'];
   assert.deepEqual(await endAfter(200), ['a', ...rejected, 'patient']);
+});
+
+test('a burst that ends in batches loses no call to the speed of an earlier lone one', async () => {
+  for (let loneMs = 2; loneMs < 12; loneMs += 0.125) {
+    const { clock, call, endAfter, endAll, queue } = rig(4096, SERIAL);
+    // Time also passes while the queue works.
+    const now = clock.now.bind(clock);
+    let readings = 0;
+    clock.now = () => now() + readings++ / 100;
+    call('lone');
+    await endAfter(loneMs);
+    for (let count = 0; count < 1100; count += 1) call('put', { timeoutMs: 10_000 });
+    const events: string[] = [];
+    while (queue.running > 0) events.push(...(await endAll(400)));
+    assert.deepEqual([...new Set(events)], ['put'], `after a call of ${loneMs} ms`);
+  }
 });

@@ -186,7 +186,7 @@ export class DeadlineQueue {
       const { call, weight } = next;
       if (call.signal?.aborted === true) this.#reject(next, cancelled());
       else if (call.deadline <= now) this.#reject(next, this.#overloaded(call));
-      else if (this.#canFinish(call, weight)) {
+      else if (this.#canFinish(call, weight, now)) {
         this.#remove(next);
         this.acquire(weight);
         next.resolve();
@@ -215,13 +215,14 @@ export class DeadlineQueue {
     }
   }
 
-  #canFinish({ deadline, isContinued }: QueuedCall, weight: number): boolean {
+  /** A chosen call is judged `at` the time of its choice, since it may have no time to spare. */
+  #canFinish({ deadline, isContinued }: QueuedCall, weight: number, at?: number): boolean {
     const { clock, serial } = this.#options;
     if (serial === undefined || isContinued === true) return true;
     if (this.#runningWeight + weight <= serial.batchedWeight) return true;
-    if (this.#running > 0) return clock.now() + MARGIN * this.#predictMs(weight) < deadline;
+    const now = at ?? clock.now();
+    if (this.#running > 0) return now + MARGIN * this.#predictMs(weight) < deadline;
     // A call that runs alone displaces no other, so it gets the benefit of the doubt.
-    const now = clock.now();
     const isDoubtful = weight < serial.heavyWeight || now - this.#measuredAt >= SPEED_VALID_MS;
     return isDoubtful || now + this.#predictMs(weight) < deadline;
   }
