@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../node/server/testing/memory-services.ts';
 import type { MatrixError } from '../kernel/errors.ts';
+import { between, SeededRandom } from '../kernel/random.ts';
 import { DeadlineQueue, type DeadlineQueueOptions, type QueuedCall } from './deadline-queue.ts';
 
 type Call = Partial<QueuedCall> & { readonly timeoutMs?: number; readonly weight?: number };
@@ -128,18 +129,23 @@ test('a serial queue starts fewer calls at a time if their deadlines are short',
   assert.deepEqual(await endAfter(200), ['a', ...rejected, 'patient']);
 });
 
-test('a burst that ends in batches loses no call to the speed of an earlier lone one', async () => {
-  for (let loneMs = 2; loneMs < 12; loneMs += 0.125) {
-    const { clock, call, endAfter, endAll, queue } = rig(4096, SERIAL);
+test('a burst that ends in batches loses no call, whatever the batches predict', async () => {
+  for (let seed = 1; seed <= 500; seed += 1) {
+    const random = new SeededRandom(seed);
+    const serial = { heavyWeight: 4096, batchedWeight: 256 };
+    const { clock, call, endAll, queue } = rig(4096, { serial });
     // Time also passes while the queue works.
     const now = clock.now.bind(clock);
     let readings = 0;
-    clock.now = () => now() + readings++ / 100;
-    call('lone');
-    await endAfter(loneMs);
-    for (let count = 0; count < 1100; count += 1) call('put', { timeoutMs: 10_000 });
+    clock.now = () => now() + readings++ / 1000;
     const events: string[] = [];
-    while (queue.running > 0) events.push(...(await endAll(400)));
-    assert.deepEqual([...new Set(events)], ['put'], `after a call of ${loneMs} ms`);
+    for (let left = 1100; left > 0 || queue.running > 0; ) {
+      for (let count = 1 << between(random, 0, 10); count > 0 && left > 0; count -= 1, left -= 1) {
+        call('put', { timeoutMs: 10_000 });
+        clock.advance(between(random, 0, 2));
+      }
+      events.push(...(await endAll(between(random, 1, 1 << between(random, 1, 11)))));
+    }
+    assert.deepEqual([...new Set(events)], ['put'], `seed ${seed}`);
   }
 });

@@ -209,7 +209,10 @@ export class DeadlineQueue {
       const [oldest, newest] = [this.#oldest, this.#newest];
       if (oldest === undefined || newest === undefined) return undefined;
       const drainsInTime = spareMs(newest) >= this.#waitingWeight * this.#msPerWeight;
-      if (drainsInTime || (spareMs(oldest) >= 0 && !isOverdue(oldest))) return oldest;
+      // A call that is too late only behind the running ones may still finish after them.
+      const mayStart = this.#running === 0 || this.#canFinish(oldest.call, oldest.weight, now);
+      const hasTime = drainsInTime || (spareMs(oldest) >= 0 && !isOverdue(oldest));
+      if (mayStart && hasTime) return oldest;
       if (!isOverdue(oldest) || isOverdue(newest)) return newest;
       this.#reject(oldest, this.#overloaded(oldest.call));
     }

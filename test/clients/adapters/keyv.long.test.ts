@@ -185,9 +185,10 @@ for (const [version, Keyv] of Object.entries(VERSIONS)) {
     });
 
     test('writes, finds and deletes more keys than a batch holds', async () => {
-      const { keyv } = open('many');
+      const { keyv, errors } = open('many');
       const keys = Array.from({ length: 1100 }, (_, index) => `ключ ${index}`);
       const results = await keyv.setMany(keys.map((key) => ({ key, value: key })));
+      assert.deepEqual([...errors], []);
       assert.deepEqual(results, Array(keys.length).fill(true));
       assert.deepEqual(await keyv.hasMany(['ключ 7', 'missing']), [true, false]);
       assert.deepEqual(await keyv.getMany(keys), keys);
