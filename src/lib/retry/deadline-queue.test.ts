@@ -139,7 +139,7 @@ test('a burst that ends in batches loses no call, whatever the batches predict',
     let readings = 0;
     clock.now = () => now() + readings++ / 1000;
     const events: string[] = [];
-    for (let left = 1100; left > 0 || queue.running > 0; ) {
+    for (let left = 1100; left > 0 || queue.running > 0;) {
       for (let count = 1 << between(random, 0, 10); count > 0 && left > 0; count -= 1, left -= 1) {
         call('put', { timeoutMs: 10_000 });
         clock.advance(between(random, 0, 2));
