@@ -241,13 +241,6 @@ test('stalled readers leave memory for another keyspace', async (t) => {
   await untilIdle();
 });
 
-test('a leader of the previous release, which reports no size, serves a large range', async (t) => {
-  onPages(t, (page) => Object.assign(page, { encodedBytes: 0 }));
-  const { kvs, more } = await call(range, { ...ALL, limit: 6 }, own);
-  assertKeys(kvs, KEYS.slice(0, 6));
-  assert.ok(more);
-});
-
 test('a response above 2 GiB is rejected, and a write says that it was applied', async (t) => {
   onPages(t, (page) => Object.assign(page, { encodedBytes: 2 ** 31 }));
   await assert.rejects(call(range, ALL, own), { failure: 'responseTooLarge' });

@@ -134,16 +134,6 @@ test('a keyspace that is ahead of the clock is restored above its later revision
   assert.ok(copy.compactedRevision > original.revision + 1);
 });
 
-test('a cluster of an older version refuses the restore before it begins', async () => {
-  const target = await start(RESTORE_TIME, { supportedVersion: 7 });
-  const refusal = { code: 'PRECONDITION_FAILED', text: /needs cluster version 8/ };
-  await assert.rejects(target.restore(), refusal);
-  await assert.rejects(target.restoreOne({ dryRun: true }), refusal);
-  assert.equal(await target.state(), 'empty');
-  const elsewhere = new MemoryStore(target.context.clock);
-  assert.equal((await target.backUp({ store: elsewhere })).backup.keyspaces, undefined);
-});
-
 test('one keyspace is restored beside the original, once', async () => {
   await assert.rejects(source.restoreOne(), { text: /already has a keyspace k/ });
   await assert.rejects(source.restoreOne({ keyspace: 'typo' }), { code: 'NOT_FOUND' });

@@ -7,7 +7,7 @@ import { GIVE_UP_AFTER_MS } from '../../../src/lib/api/keyspace/give-up.ts';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import { EMPTY_POLICY } from '../../../src/lib/auth/policy.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { isNarrow, isReserved } from '../../../src/lib/kernel/native-range.ts';
+import { isReserved } from '../../../src/lib/kernel/native-range.ts';
 import { KV, Maintenance } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
@@ -17,10 +17,9 @@ const NOT_FOUND = { failure: 'keyspaceNotFound' };
 const LOADED = { value: utf8('v'), createRevision: 2, modRevision: 2, version: 1, lease: 0n };
 const RECLAIMED_MS = 25_000;
 
-async function start(version: { supportedVersion?: number } = {}) {
+async function start() {
   const configOf = (name: string) => ({
     roles: { isProphet: PROPHETS.includes(name), isData: STORES.includes(name) },
-    ...version,
   });
   const rig = await startKeyspaces({}, { nodes: 9, configOf });
   const { cluster, native, admin } = rig;
@@ -271,39 +270,13 @@ test('a write whose response is lost does not reach the next keyspace of its nam
   assert.deepEqual(await pairs(), []);
 });
 
-test('an upgrade narrows the shards of keyspaces, and reclaims those of deleted ones', async () => {
-  const version = { supportedVersion: 15 };
-  const { cluster, create, put, pairs, remove, shards, survey } = await start(version);
-  for (const keyspace of ['b', 'd', 'f']) {
-    await create(keyspace);
-    await put('k', keyspace, { keyspace });
-  }
-  await remove('d');
-  await cluster.run(RECLAIMED_MS);
-  assert.deepEqual(await survey(), [['b', 'f'], []]);
-  assert.equal((await shards()).filter(isNarrow).length, 0);
-
-  version.supportedVersion = 16;
-  for (const name of [...cluster.members.keys()]) await cluster.restart(name);
-  await create('e');
-  await cluster.run(RECLAIMED_MS + 10_000);
-  const reserved = (await shards()).filter(({ start }) => isReserved(start));
-  assert.deepEqual(reserved.map(keyspaceOf), ['b', 'e', 'f', undefined]);
-  assert.ok(reserved.every(isNarrow));
-  assert.deepEqual(await pairs({ keyspace: 'f' }), ['k=f']);
-  assert.ok((await create('d')).revision > 2);
-});
-
 test('a keyspace is not given up before its stores have had time to report it', async () => {
-  const version = { supportedVersion: 15 };
-  const { cluster, create, giveUp } = await start(version);
+  const { cluster, create, giveUp } = await start();
   await create('k');
-  version.supportedVersion = 16;
-  for (const name of [...PROPHETS, 'n4', ...STORES.slice(1)]) await cluster.restart(name);
   await cluster.run(GIVE_UP_AFTER_MS);
-  await cluster.restart('n5');
+  for (const name of PROPHETS) await cluster.restart(name);
   for (let round = 0; round < 10; round += 1) {
-    await assert.rejects(giveUp('k'), /may still have a quorum|needs cluster version/);
+    await assert.rejects(giveUp('k'), /may still have a quorum/);
     await cluster.run(200);
   }
 });

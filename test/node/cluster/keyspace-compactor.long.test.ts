@@ -43,7 +43,6 @@ interface Limits {
   /** The disks are full while the keyspace is this large. */
   readonly diskBytes?: number;
   readonly retentionMs?: number;
-  readonly supportedVersion?: number;
 }
 
 async function start(limits: Limits) {
@@ -171,12 +170,6 @@ test('a full keyspace admits only the marker, and only so often without a compac
   await assert.rejects(call(KV.methods.txn, marker), isNoSpace);
   await cluster.run(5000);
   await call(KV.methods.txn, marker);
-});
-
-test('the marker needs space while a replica of an older release would reject it', async () => {
-  const { fill, call } = await start({ ...LIMITS.quota, supportedVersion: 13 });
-  await fill();
-  await assert.rejects(call(KV.methods.txn, markerTxn(0, 0)), isNoSpace);
 });
 
 test('a full disk compacts a keyspace before its retention has passed', async () => {

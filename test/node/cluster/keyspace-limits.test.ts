@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { REQUEST_LIMITS_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { KV, TxnRequest } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { LeaderMonitor } from '../../../src/node/features/etcd/client/leader-monitor.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
@@ -99,12 +98,4 @@ test('the status names the largest put that the limit rejects, while its key exi
   assert.equal((await status()).oversizedPutBytes, 1_800_007);
   await call(KV.methods.deleteRange, { key: utf8('b') });
   assert.equal((await status()).oversizedPutBytes, undefined);
-});
-
-test('below cluster version 14, only the default limits can be set', async () => {
-  const { create, configure } = await start({ supportedVersion: REQUEST_LIMITS_VERSION - 1 });
-  await assert.rejects(create('k', { maxTxnOps: 129 }), { code: 'UNSUPPORTED' });
-  await create('k', { maxTxnOps: 128 });
-  await assert.rejects(configure({ maxRequestBytes: 2 ** 21 }), { code: 'UNSUPPORTED' });
-  await configure({ maxRequestBytes: 1.5 * 2 ** 20 });
 });

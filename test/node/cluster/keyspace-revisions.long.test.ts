@@ -125,10 +125,3 @@ test('a keyspace that is ahead of the clock rises with each restore of one backu
     last = await target.use('k');
   }
 });
-
-test('below cluster version 12, a restored cluster still creates keyspaces', async () => {
-  const target = await start(minute(1), { supportedVersion: 11 });
-  await target.create('before');
-  await target.restore(backup);
-  assert.equal((await target.create('after')).revision, 1);
-});

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { WRITE_GROUP_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { Compare_CompareTarget, KV, Maintenance } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { toEtcdError } from '../../../src/node/features/etcd/etcd-error.ts';
@@ -225,13 +224,4 @@ test('a keyspace keeps its goodput under ten times the puts that saturate it', a
   const { best, overloaded } = await cluster.settle(measureGoodput(load));
   assert.ok(best > 0 && overloaded >= GOODPUT_PART_MIN * best, `${overloaded} of ${best}`);
   assert.notEqual(groups().length, 0);
-});
-
-test('no group is sent while a node of an older release may lead', async (t) => {
-  const older = await startKeyspaces({ supportedVersion: WRITE_GROUP_VERSION - 1 });
-  await older.create('k');
-  const groups = watchGroups(t);
-  const calls = [1, 2, 3].map(() => older.begin(KV.methods.put, { key: utf8('a') }));
-  await older.cluster.settle(Promise.all(calls));
-  assert.deepEqual(groups(), []);
 });

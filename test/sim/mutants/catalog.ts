@@ -14,7 +14,7 @@ export const CATALOG: readonly Mutant[] = [
     edits: [
       {
         file: LINK,
-        replace: 'return this.#leases.leftMs(replica) > 0 || !this.#usesCatalog(replica);',
+        replace: 'return this.#leases.leftMs(replica) > 0;',
         by: 'return true;',
       },
     ],

@@ -3,6 +3,7 @@
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { CallContext } from './call-context.ts';
+import { ignoreCallFailure } from './fan-out.ts';
 
 export interface VersionGateOptions {
   readonly clock: Clock;
@@ -34,7 +35,8 @@ export class VersionGate<Feature extends string> {
     context: CallContext,
     call: () => Promise<Result>,
   ): Promise<Result> {
-    return this.has(feature) ? call() : this.#await(feature, context).then(call);
+    if (this.has(feature)) return call();
+    return requireVersion(this.#options, this.#features[feature], context.deadline).then(call);
   }
 
   /**
@@ -51,35 +53,40 @@ export class VersionGate<Feature extends string> {
     if (!hasCode(error, 'UNSUPPORTED') || !this.has(feature)) return error;
     return new MatrixError('UNAVAILABLE', error.text, { outcome: 'not-applied', cause: error });
   }
+}
 
-  async #await(feature: Feature, { deadline }: CallContext): Promise<void> {
-    const { clock } = this.#options;
-    const untilMs = this.#partOf(deadline);
-    while (!this.has(feature) && clock.now() < untilMs) await sleep(clock, POLL_MS);
-    if (this.has(feature)) return;
-    const { subject, version } = this.#features[feature];
-    // Ask Prophet first: a new disk starts at the first version, and UNSUPPORTED ends a watch.
-    if (!(await this.#isClusterBelow(version, deadline))) {
-      const reason = `${subject} needs cluster version ${version}, which this node has not learned`;
-      throw new MatrixError('UNAVAILABLE', reason, { outcome: 'not-applied' });
-    }
-    const text = `${subject} needs cluster version ${version}: upgrade all nodes; \`mkv status\` shows which are missing`;
-    throw new MatrixError('UNSUPPORTED', text);
-  }
+export interface GatedFeature {
+  /** Begins the error message. */
+  readonly subject: string;
+  readonly version: number;
+}
 
-  /** False if Prophet does not respond. */
-  async #isClusterBelow(version: number, deadline: number): Promise<boolean> {
-    try {
-      return (await this.#options.committedVersion(this.#partOf(deadline))) < version;
-    } catch (error) {
-      if (error instanceof MatrixError) return false;
-      throw error;
-    }
+/**
+ * Waits briefly for the feature's version. A node that has not learned it may have a new disk or
+ * have missed an upgrade, so this fails with UNSUPPORTED only if Prophet has a lower version too.
+ */
+export async function requireVersion(
+  options: VersionGateOptions,
+  { subject, version }: GatedFeature,
+  deadline: number,
+): Promise<void> {
+  const { clock, clusterVersion } = options;
+  const untilMs = partOf(clock, deadline);
+  while (clusterVersion() < version && clock.now() < untilMs) await sleep(clock, POLL_MS);
+  if (clusterVersion() >= version) return;
+  const committed = await options
+    .committedVersion(partOf(clock, deadline))
+    .catch(ignoreCallFailure);
+  if (committed === undefined || committed >= version) {
+    const reason = `${subject} needs cluster version ${version}, which this node has not learned`;
+    throw new MatrixError('UNAVAILABLE', reason, { outcome: 'not-applied' });
   }
+  const text = `${subject} needs cluster version ${version}: upgrade all nodes; \`mkv status\` shows which are missing`;
+  throw new MatrixError('UNSUPPORTED', text);
+}
 
-  /** The end of a wait that leaves at least half of the time for the call or for its error. */
-  #partOf(deadline: number): number {
-    const now = this.#options.clock.now();
-    return now + Math.min(WAIT_MS, (deadline - now) / 2);
-  }
+/** The end of a wait that leaves at least half of the time for the call or for its error. */
+function partOf(clock: Clock, deadline: number): number {
+  const now = clock.now();
+  return now + Math.min(WAIT_MS, (deadline - now) / 2);
 }

@@ -92,7 +92,7 @@ async function sendSnapshot(stream: Stream, users: Uint8Array): Promise<void> {
     {
       revision: header.revision,
       keys: first.count,
-      encodedBytes: first.encodedBytes || first.totalBytes,
+      encodedBytes: first.encodedBytes,
       leases: leasesMax,
     },
     users,

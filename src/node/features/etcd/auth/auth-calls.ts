@@ -2,6 +2,7 @@
 
 import { TOKEN_PREFIX } from '../../../../lib/auth/policy.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { hasCode } from '../../../../lib/kernel/errors.ts';
 import { Permission_Type } from '../../../../lib/wire/gen/etcd/auth_pb.ts';
 import type {
@@ -26,7 +27,9 @@ import { type Change, requireRole, requireUser, sortedNames } from '../state/aut
 import { checkHash, PASSWORD_BYTES_MAX, Passwords } from './passwords.ts';
 import { issueToken } from './tokens.ts';
 
-export type AuthCallsOptions = AuthChangesOptions;
+export interface AuthCallsOptions extends AuthChangesOptions {
+  readonly clock: Clock;
+}
 
 const ALL_KEYS = { permType: Permission_Type.READWRITE, key: EMPTY, rangeEnd: Uint8Array.of(0) };
 const BASE64 = /^(?:[A-Za-z\d+/]{4})*(?:[A-Za-z\d+/]{2}==|[A-Za-z\d+/]{3}=)?$/;

@@ -3,7 +3,6 @@
 
 import { SERVING_LEASE_MS } from '../../../../lib/api/keyspace/give-up.ts';
 import { every, type Timer } from '../../../../lib/kernel/clock.ts';
-import { CATALOG_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../../../../lib/kernel/ids.ts';
 import { isNarrow, isReserved, narrowStart } from '../../../../lib/kernel/native-range.ts';
@@ -25,7 +24,6 @@ export interface CatalogLinkOptions extends PeerAccess {
   readonly store: Store;
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly prophet: Pick<ProphetService, 'reportKeyspaces' | 'lastRevision'>;
-  readonly clusterVersion: () => number;
 }
 
 const REPORT_EVERY_MS = 2000;
@@ -61,7 +59,7 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
   }
 
   mayServe(replica: Replica): boolean {
-    return this.#leases.leftMs(replica) > 0 || !this.#usesCatalog(replica);
+    return this.#leases.leftMs(replica) > 0;
   }
 
   /** The whole milliseconds left of the replica's serving lease, which a peer may take over. */
@@ -81,13 +79,9 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
     throw new MatrixError('SHARD_NOT_FOUND', text);
   }
 
-  /** The highest revision that an earlier shard of the replica's keyspace has reached. */
-  async lastRevisionOf(
-    replica: Replica,
-    { name, deadline }: { readonly name: string; readonly deadline: number },
-  ): Promise<LastRevisionResponse> {
-    if (!this.#usesCatalog(replica)) return { revision: 0, policyRevision: 0 };
-    return await this.#options.prophet.lastRevision({ name }, deadline);
+  /** The highest revision that an earlier shard of the keyspace has reached. */
+  lastRevisionOf(name: string, deadline: number): Promise<LastRevisionResponse> {
+    return this.#options.prophet.lastRevision({ name }, deadline);
   }
 
   /** Creates the local replica of a shard that Prophet has placed. */
@@ -156,22 +150,15 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
   #replicas(): readonly Replica[] {
     return this.#options.store.context.host
       .ordered()
-      .filter(({ meta }) => isReserved(meta.start) && (meta.end.length > 0 || !isNarrow(meta)))
-      .filter((replica) => this.#usesCatalog(replica));
+      .filter(({ meta }) => isReserved(meta.start) && (meta.end.length > 0 || !isNarrow(meta)));
   }
 
   /** Lists quarantined replicas of every shard kind, because a corrupt one may have no range. */
   #quarantined(): readonly KeyspaceReplica[] {
-    const { store, clusterVersion } = this.#options;
-    const corrupt = clusterVersion() >= CATALOG_VERSION ? store.quarantined() : [];
     const unknown = { generation: 0, revision: 0, hasLeader: false, isRetired: false };
-    return corrupt
+    return this.#options.store
+      .quarantined()
       .filter(({ meta }) => meta.id !== PROPHET_SHARD)
       .map(({ meta }) => ({ shardId: meta.id, ...unknown }));
-  }
-
-  /** A narrow range proves that the cluster has the catalog, even if this node's version lags. */
-  #usesCatalog({ meta }: Replica): boolean {
-    return this.#options.clusterVersion() >= CATALOG_VERSION || isNarrow(meta);
   }
 }

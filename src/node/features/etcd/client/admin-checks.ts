@@ -38,7 +38,7 @@ const RETENTION_MS_MIN = 1000;
 const NO_AUTH_SETTINGS = KeyspaceAuthSettings.decode(EMPTY);
 const NO_OWNER: KeyspaceOwner = { uid: '', firstUid: '', released: false };
 
-/** A default limit is stored as 0, so that replicas of an earlier release have the same state. */
+/** A default limit is stored as 0, as in the keyspaces that are older than the limits. */
 export function storedSettingsOf(changes: KeyspaceChanges): StoredSettings {
   const { quotaBytes, retentionMs, readOnly, maxRequestBytes, maxTxnOps } = changes;
   const raised = raisedLimitsOf(changes);

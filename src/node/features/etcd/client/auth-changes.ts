@@ -1,15 +1,13 @@
 // Sends the commands that change the users, roles and client authorities of a keyspace.
 
-import { KEYSPACE_AUTH_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
 import type { ResponseHeader } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type { KeyspaceAuth } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
-import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
 import type { Change } from '../state/auth/change-auth.ts';
 import type { Action } from '../state/commands.ts';
 import type { KeyspaceContext, KeyspaceRouter } from './keyspace-router.ts';
 
-export interface AuthChangesOptions extends VersionGateOptions {
+export interface AuthChangesOptions {
   /** Real randomness, for the key that signs tokens. */
   readonly random: Random;
   readonly router: KeyspaceRouter;
@@ -18,19 +16,13 @@ export interface AuthChangesOptions extends VersionGateOptions {
 export interface Headed {
   readonly header: ResponseHeader;
 }
-
-const FEATURES = {
-  auth: { subject: 'Authentication in a keyspace', version: KEYSPACE_AUTH_VERSION },
-};
 const TOKEN_KEY_BYTES = 32;
 
 export class AuthChanges {
   readonly #options: AuthChangesOptions;
-  readonly #gate: VersionGate<'auth'>;
 
   constructor(options: AuthChangesOptions) {
     this.#options = options;
-    this.#gate = new VersionGate(FEATURES, options);
   }
 
   apply(change: Change, context: KeyspaceContext): Promise<Headed> {
@@ -48,8 +40,7 @@ export class AuthChanges {
   }
 
   async #send(action: Action, context: KeyspaceContext): Promise<Headed> {
-    const { router } = this.#options;
-    const { header } = await this.#gate.run('auth', context, () => router.command(action, context));
+    const { header } = await this.#options.router.command(action, context);
     return { header };
   }
 }

@@ -5,8 +5,7 @@
 
 import type { PolicySource } from '../../../../lib/auth/policy-source.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { KEYSPACE_AUTH_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
-import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
+import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { etcdError, type Failure, failureOf } from '../etcd-error.ts';
 import { AuthState } from '../state/auth/auth-state.ts';
 import { rangeOf } from '../state/positions.ts';
@@ -135,7 +134,7 @@ export class AuthCopies {
   }
 
   async #fetch(keyspace: string): Promise<AuthState> {
-    const { clock, fetch, clusterVersion, policyCache } = this.#options;
+    const { clock, fetch, policyCache } = this.#options;
     const held = this.#held(keyspace) ?? AuthState.NONE;
     try {
       const { authTag, value } = await fetch(
@@ -150,9 +149,6 @@ export class AuthCopies {
       return this.#keep(keyspace, auth);
     } catch (error) {
       if (failureOf(error) === 'keyspaceNotFound') this.#forget(keyspace);
-      // During an upgrade, the leader may not know the call. No keyspace has users before it ends.
-      if (hasCode(error, 'UNSUPPORTED') && clusterVersion() < KEYSPACE_AUTH_VERSION)
-        return AuthState.NONE;
       throw error;
     }
   }

@@ -60,7 +60,7 @@ export class EtcdPorts {
   }
 
   async #ask(nodes: AddressBook['stores']): Promise<void> {
-    const { reports, unsupported } = await collect(this.#options, {
+    const { reports } = await collect(this.#options, {
       nodes,
       request: { case: 'etcdPorts', value: {} },
       deadline: this.#options.clock.now() + REPORT_TIMEOUT_MS,
@@ -69,8 +69,6 @@ export class EtcdPorts {
         response.case === 'etcdPorts' && response.value.name === name ? response.value : undefined,
     });
     const received = new Map(reports.map(({ name, ports }) => [name, ports]));
-    // A node of an older release cannot tell its ports.
-    for (const { name } of unsupported) received.set(name, []);
     const known = new Map<StoreId, readonly EtcdPort[]>();
     for (const { id, name } of this.#others()) {
       const ports = received.get(name) ?? this.#known.get(id);

@@ -10,23 +10,16 @@ import {
   type KeyspaceSurvey,
   type ReadLimit,
 } from '../../../../lib/api/keyspace/keyspace-service.ts';
-import { hasRaisedLimits, raisedLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
+import { raisedLimitsOf } from '../../../../lib/api/keyspace/request-limits.ts';
 import { joinRestores } from '../../../../lib/api/keyspace/restore-ids.ts';
 import type { PolicyService } from '../../../../lib/auth/policy-service.ts';
 import type { WaitLimit } from '../../../../lib/kernel/budget.ts';
 import { EMPTY, view } from '../../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
 import {
-  AMENDMENT_VERSION,
-  CATALOG_VERSION,
   INHERITANCE_VERSION,
-  KEYSPACE_VERSION,
   OWNER_VERSION,
   PROMPT_DROP_VERSION,
-  READ_ONLY_VERSION,
-  REPLACEMENT_VERSION,
-  REQUEST_LIMITS_VERSION,
-  SLICED_VERSION,
 } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { type ErrorCode, hasCode, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
@@ -35,7 +28,11 @@ import {
   type KeyspaceInheritance,
   KeyspaceState,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
-import { VersionGate, type VersionGateOptions } from '../../../core/routing/version-gate.ts';
+import {
+  type GatedFeature,
+  requireVersion,
+  type VersionGateOptions,
+} from '../../../core/routing/version-gate.ts';
 import { EtcdError, etcdError, type Failure, failureOf, ignoreNotFound } from '../etcd-error.ts';
 import { START_MAX } from '../etcd-limits.ts';
 import type { AuthState } from '../state/auth/auth-state.ts';
@@ -79,22 +76,11 @@ const CODES: Partial<Record<Failure, ErrorCode>> = {
   badCommand: 'INVALID_ARGUMENT',
   keyspacePurging: 'UNAVAILABLE',
 };
-const FEATURES = {
-  keyspace: { subject: 'A keyspace', version: KEYSPACE_VERSION },
-  floor: { subject: 'A keyspace in a restored or recovered cluster', version: SLICED_VERSION },
-  discard: { subject: 'Discarding an unfinished keyspace', version: SLICED_VERSION },
-  limits: { subject: 'A higher limit on requests', version: REQUEST_LIMITS_VERSION },
-  readOnly: { subject: 'A read-only keyspace', version: READ_ONLY_VERSION },
-  amend: { subject: 'A live move', version: AMENDMENT_VERSION },
-  replace: { subject: 'Replacing a keyspace', version: REPLACEMENT_VERSION },
-  inherit: {
-    subject: 'Restoring client authorities, an owner or the read-only mode',
-    version: INHERITANCE_VERSION,
-  },
-  owner: { subject: 'The owner of a keyspace', version: OWNER_VERSION },
-  drop: { subject: 'Dropping a shard with its keyspace', version: PROMPT_DROP_VERSION },
-  giveUp: { subject: 'Giving up a keyspace', version: CATALOG_VERSION },
+const INHERITANCE: GatedFeature = {
+  subject: 'Restoring client authorities, an owner or the read-only mode',
+  version: INHERITANCE_VERSION,
 };
+const OWNER: GatedFeature = { subject: 'The owner of a keyspace', version: OWNER_VERSION };
 const DELETION_POLL_MS = 50;
 /** Longer than a failover. */
 const SURVEY_PATIENCE_MS = 4000;
@@ -102,12 +88,10 @@ const PURGE_POLL_MS = 200;
 
 export class KeyspaceAdmin implements KeyspaceService {
   readonly #options: KeyspaceAdminOptions;
-  readonly #gate: VersionGate<keyof typeof FEATURES>;
   readonly #auth: AuthChanges;
 
   constructor(options: KeyspaceAdminOptions) {
     this.#options = options;
-    this.#gate = new VersionGate(FEATURES, options);
     this.#auth = new AuthChanges(options);
   }
 
@@ -147,9 +131,9 @@ export class KeyspaceAdmin implements KeyspaceService {
     const inheritance = { source, ...inheritanceOf(request) };
     const ownership = source === '' ? ownerSettingsOf(request) : undefined;
     const lowest = ownership === undefined ? revision : clockFloor(clock);
-    await this.#requireSupport(request, limit);
-    if (isEssential(inheritance))
-      await this.#gate.run('inherit', contextOf(name, limit), () => Promise.resolve());
+    if (ownerSettingsOf(request) !== undefined)
+      await requireVersion(this.#options, OWNER, limit.deadline);
+    if (isEssential(inheritance)) await requireVersion(this.#options, INHERITANCE, limit.deadline);
     if (request.replace === true && (await this.#replace(request, limit)))
       return await this.#inherit(
         await this.#statusAfter('changed', name, limit),
@@ -163,8 +147,8 @@ export class KeyspaceAdmin implements KeyspaceService {
         // Fail early if the keyspace exists, because the floor waits for the first native shard.
         if (source === '' && (await this.#find(context))?.phase === 'open')
           throw etcdError('keyspaceExists', name);
-        const floor = source === '' ? this.#floor(context) : revisionFloor(this.#options, context);
-        const value = { ...state, revision: Math.max(lowest, await floor) };
+        const floor = await revisionFloor(this.#options, context);
+        const value = { ...state, revision: Math.max(lowest, floor) };
         const created = router.command({ case: 'create', value }, context);
         isCreated = (await created.catch(ignoreNotFound)) !== undefined;
       }
@@ -175,8 +159,8 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   async configure(request: RequestOf<'configure'>, limit: WaitLimit): Promise<KeyspaceStatus> {
     const value = storedSettingsOf(checkSettings(request));
-    await this.#requireSupport(request, limit);
     const [ownership, auth] = [ownerSettingsOf(request), authSettingsOf(request)];
+    if (ownership !== undefined) await requireVersion(this.#options, OWNER, limit.deadline);
     await this.#command(request.name, { case: 'configure', value }, limit);
     await this.#configureAuth(request.name, ownership, limit);
     await this.#configureAuth(request.name, auth, limit);
@@ -203,9 +187,7 @@ export class KeyspaceAdmin implements KeyspaceService {
   }
 
   giveUp(name: string, limit: WaitLimit): Promise<void> {
-    return this.#run(name, limit, (context) =>
-      this.#gate.run('giveUp', context, () => this.#options.shards.giveUp(context)),
-    );
+    return this.#run(name, limit, (context) => this.#options.shards.giveUp(context));
   }
 
   read({ name, after: cursor }: RequestOf<'read'>, limit: ReadLimit): Promise<KeyspacePage> {
@@ -260,9 +242,7 @@ export class KeyspaceAdmin implements KeyspaceService {
     checkContent({ leases: rest.leases, keys }, 0);
     const leases = rest.leases.map((lease) => ({ ...lease, deadline: 0 }));
     const value = { ...rest, source: checkSource(source), leases, kvs: [...keys] };
-    await this.#gate.run('amend', contextOf(name, limit), () =>
-      this.#command(name, { case: 'amend', value }, limit),
-    );
+    await this.#command(name, { case: 'amend', value }, limit);
   }
 
   readLoaded(
@@ -271,9 +251,7 @@ export class KeyspaceAdmin implements KeyspaceService {
   ): Promise<KeyspacePage> {
     const call = { case: 'loaded', value: { source: checkSource(source), lastKey } } as const;
     return this.#run(name, limit, async (context) => {
-      const { header, value } = await this.#gate.run('amend', context, () =>
-        this.#options.router.read(call, 'range', context),
-      );
+      const { header, value } = await this.#options.router.read(call, 'range', context);
       return { revision: header.revision, keys: [...value.kvs], isLast: value.isLast };
     });
   }
@@ -293,10 +271,8 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   async discard({ name, source }: RequestOf<'discard'>, limit: WaitLimit): Promise<void> {
     const action = { case: 'discard', value: checkSource(source) } as const;
-    await this.#gate.run('discard', contextOf(name, limit), () =>
-      this.#run(name, limit, (context) =>
-        this.#options.router.command(action, context).catch(ignoreNotFound),
-      ),
+    await this.#run(name, limit, (context) =>
+      this.#options.router.command(action, context).catch(ignoreNotFound),
     );
     await this.#drop(name, limit);
   }
@@ -305,7 +281,7 @@ export class KeyspaceAdmin implements KeyspaceService {
   async skipLostRevisions(limit: WaitLimit): Promise<void> {
     for (const { name, phase, source } of await this.list(limit)) {
       if (phase !== 'open' || source !== '') continue;
-      const value = await this.#floor(contextOf(name, limit));
+      const value = await revisionFloor(this.#options, contextOf(name, limit));
       if (value === 0) return;
       await this.#command(name, { case: 'skipTo', value }, limit);
     }
@@ -319,7 +295,7 @@ export class KeyspaceAdmin implements KeyspaceService {
       if (hasCode(error, 'NOT_FOUND') && error.outcome !== 'unknown') await this.#drop(name, limit);
       throw error;
     }
-    await (this.#gate.has('drop') ? this.#drop(name, limit) : this.#awaitPurge(name, limit));
+    await (this.#dropsPromptly ? this.#drop(name, limit) : this.#awaitPurge(name, limit));
   }
 
   async #configureAuth(
@@ -331,8 +307,13 @@ export class KeyspaceAdmin implements KeyspaceService {
     await this.#run(name, limit, (one) => this.#auth.apply({ case: 'configure', value }, one));
   }
 
+  /** A node that has not learned the version leaves the shard to `VacantShards`. */
+  get #dropsPromptly(): boolean {
+    return this.#options.clusterVersion() >= PROMPT_DROP_VERSION;
+  }
+
   async #drop(name: string, limit: WaitLimit): Promise<void> {
-    if (!this.#gate.has('drop')) return;
+    if (!this.#dropsPromptly) return;
     await this.#options.shards.drop(contextOf(name, limit)).catch((error: unknown) => {
       if (!(error instanceof MatrixError)) throw error;
       const text = `The deletion of keyspace ${name} is not confirmed, so try again: ${error.text}`;
@@ -354,12 +335,7 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   async #survey(limit: WaitLimit, patienceMs: number): Promise<KeyspaceSurvey> {
     const { clock, shards } = this.#options;
-    const entries = await shards.list(contextOf('', limit)).catch((thrown: unknown) => {
-      const error = this.#gate.errorOf('keyspace', thrown);
-      // A cluster with a store of an older release has no keyspaces.
-      if (hasCode(error, 'UNSUPPORTED')) return [];
-      throw error;
-    });
+    const entries = await shards.list(contextOf('', limit));
     const find = (name: string, deadline: number): Promise<KeyspaceStatus | undefined> =>
       this.#find({ ...contextOf(name, { ...limit, deadline }), whenStalled: 'wait' });
     return await surveyKeyspaces(entries, { clock, find, deadline: limit.deadline, patienceMs });
@@ -376,9 +352,7 @@ export class KeyspaceAdmin implements KeyspaceService {
       if ((await this.#find(context))?.phase !== 'open') return false;
       for (;;) {
         try {
-          await this.#gate.run('replace', context, () =>
-            router.command({ case: 'replace', value }, context),
-          );
+          await router.command({ case: 'replace', value }, context);
           return true;
         } catch (error) {
           if (failureOf(error) !== 'keyspacePurging' || clock.now() >= untilMs) throw error;
@@ -402,9 +376,8 @@ export class KeyspaceAdmin implements KeyspaceService {
     if (restores.length === 0 && !isEssential(inheritance)) return status;
     const action = { case: 'inherit', value: { ...inheritance, restores } } as const;
     try {
-      await this.#gate.run('inherit', contextOf(name, limit), () =>
-        this.#command(name, action, limit),
-      );
+      await requireVersion(this.#options, INHERITANCE, limit.deadline);
+      await this.#command(name, action, limit);
     } catch (error) {
       if (isEssential(inheritance) || !hasCode(error, 'UNSUPPORTED')) throw error;
     }
@@ -417,27 +390,6 @@ export class KeyspaceAdmin implements KeyspaceService {
       const { authTag } = await router.status(context);
       return await router.auth.at(name, authTag);
     });
-  }
-
-  async #requireSupport(request: RequestOf<'configure'>, limit: WaitLimit): Promise<void> {
-    const context = contextOf(request.name, limit);
-    const check = (feature: keyof typeof FEATURES): Promise<void> =>
-      this.#gate.run(feature, context, () => Promise.resolve());
-    if (hasRaisedLimits(request)) await check('limits');
-    if (request.readOnly !== undefined) await check('readOnly');
-    if (ownerSettingsOf(request) !== undefined) await check('owner');
-  }
-
-  /** Returns 0 until all nodes are upgraded, as old replicas apply a floor only to imports. */
-  async #floor(context: KeyspaceContext): Promise<number> {
-    const floor = await revisionFloor(this.#options, context);
-    if (floor === 0) return 0;
-    try {
-      return await this.#gate.run('floor', context, () => Promise.resolve(floor));
-    } catch (error) {
-      if (hasCode(error, 'UNSUPPORTED')) return 0;
-      throw error;
-    }
   }
 
   /** Replaces the error of a failed read, which would claim that the change was not applied. */
@@ -468,7 +420,7 @@ export class KeyspaceAdmin implements KeyspaceService {
   ): Promise<Result> {
     const context = contextOf(checkKeyspaceName(name), limit);
     try {
-      return await this.#gate.run('keyspace', context, () => call(context));
+      return await call(context);
     } catch (error) {
       if (hasCode(error, 'TIMEOUT')) throw timedOut(name, error);
       return rethrowAsMatrixError(error);

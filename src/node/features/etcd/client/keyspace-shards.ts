@@ -1,10 +1,8 @@
 // Lists, creates, drops and gives up the shards of keyspaces, on the node that an administrator has
-// called. Prophet does that from cluster version 16 on (ADR 0072), and before it the neighboring
-// shards do (ADR 0060).
+// called. Prophet's catalog decides (ADR 0072).
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { sleep } from '../../../../lib/kernel/clock.ts';
-import { CATALOG_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
 import { toShard } from '../../../../lib/wire/protobuf/shard-codec.ts';
 import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
@@ -22,7 +20,6 @@ import { clockFloor } from './revision-floor.ts';
 export interface KeyspaceShardsOptions extends PeerAccess {
   readonly router: KeyspaceRouter;
   readonly prophet: ProphetService;
-  readonly clusterVersion: () => number;
   readonly store: Pick<Store, 'storeId'>;
   readonly catalog: Pick<CatalogLink, 'createReplica'>;
 }
@@ -39,28 +36,27 @@ export class KeyspaceShards {
 
   /** Lists the shards by keyspace name, including vacant ones. */
   async list(context: KeyspaceContext): Promise<readonly CatalogEntry[]> {
-    const walked = this.#hasCatalog ? undefined : await this.#walk(context).catch(ignoreNotFound);
-    return walked ?? (await this.#options.prophet.listKeyspaces({}, context.deadline)).keyspaces;
+    return (await this.#options.prophet.listKeyspaces({}, context.deadline)).keyspaces;
   }
 
   /** Whether a keyspace of this name has ever been deleted or given up. */
   async wasDropped({ keyspace: name, deadline }: KeyspaceContext): Promise<boolean> {
-    if (!this.#hasCatalog) return false;
     return (await this.#options.prophet.lastRevision({ name }, deadline)).revision > 0;
   }
 
   /** Gives the keyspace a shard, unless it has one. */
   async create(context: KeyspaceContext): Promise<void> {
-    const { clock, prophet, addressBook } = this.#options;
+    const { clock, prophet, addressBook, router } = this.#options;
     const { keyspace: name, deadline, signal } = context;
-    if (!this.#hasCatalog && (await this.#split(context))) return;
     for (;;) {
       const lost = addressBook.stores.filter(({ address }) => addressBook.isLost(address));
       const request = { name, lostStoreIds: lost.map(({ id }) => id) };
       const { shard } = await prophet.placeKeyspace(request, deadline);
       if (keyspaceOf(shard) === name) return this.#announce(shard, deadline);
       // Split first if this is the first keyspace, or if an old, wide shard covers the name.
-      await this.#split(context);
+      await router
+        .read({ case: 'split', value: true }, 'description', context)
+        .catch(ignoreNotFound);
       await sleep(clock, POLL_MS, signal);
     }
   }
@@ -91,29 +87,6 @@ export class KeyspaceShards {
     const { shardId = NO_ID } = keyspaces.find((one) => one.name === name) ?? {};
     if (shardId === NO_ID) throw etcdError('keyspaceNotFound', name);
     await prophet.giveUpKeyspace({ name, shardId, revisionFloor: clockFloor(clock) }, deadline);
-  }
-
-  /** The node's version may lag. A cluster with a catalog then fails the old calls as not found. */
-  get #hasCatalog(): boolean {
-    return this.#options.clusterVersion() >= CATALOG_VERSION;
-  }
-
-  /** Each shard holds the keys up to its own name, so the key after it leads to the next one. */
-  async #walk(context: KeyspaceContext): Promise<readonly CatalogEntry[]> {
-    const entries: CatalogEntry[] = [];
-    for (let keyspace = ''; ;) {
-      const { name, shardId } = (await this.#options.router.describe({ ...context, keyspace }))
-        .value;
-      if (name === '') return entries;
-      entries.push({ name, shardId });
-      keyspace = `${name}\0`;
-    }
-  }
-
-  /** False if no shard holds the keyspace's key. */
-  async #split(context: KeyspaceContext): Promise<boolean> {
-    const split = this.#options.router.read({ case: 'split', value: true }, 'description', context);
-    return (await split.catch(ignoreNotFound)) !== undefined;
   }
 
   /** A store that misses this call learns of the shard from its next heartbeat. */

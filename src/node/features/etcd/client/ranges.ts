@@ -154,7 +154,6 @@ interface Measured {
   readonly summary: Omit<RangeResponse, 'kvs'>;
   readonly fixed: RangeQuery;
   readonly isEmpty: boolean;
-  /** 0 from a leader of an earlier release. */
   readonly encodedBytes: number;
 }
 
@@ -171,7 +170,7 @@ function paged(router: KeyspaceRouter, measured: Measured, reading: Partial<Read
   };
   return {
     ...summary,
-    kvs: isEmpty ? noKeyValues() : new PagedList(open, encodedBytes || undefined),
+    kvs: isEmpty ? noKeyValues() : new PagedList(open, encodedBytes),
   };
 }
 

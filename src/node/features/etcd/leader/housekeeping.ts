@@ -7,7 +7,6 @@ import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import { take } from '../../../../lib/collections/take.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import { SLICED_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
 import { KeyspacePhase } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
@@ -25,7 +24,6 @@ export interface HousekeepingOptions {
   readonly observer: Observer;
   readonly disk: DiskAdmission;
   readonly memory: MemoryAdmission;
-  readonly clusterVersion: () => number;
 }
 
 /** A revision, and when this replica observed it. */
@@ -181,7 +179,7 @@ export class Housekeeping {
    */
   #retainsTooMuch(): boolean {
     const { stored, charged } = this.#replica.machine.revisions;
-    return this.#wouldRelieve(stored, charged) && this.#options.clusterVersion() >= SLICED_VERSION;
+    return this.#wouldRelieve(stored, charged);
   }
 
   /** Whether shrinking from one usage to the other frees much of a resource that a node lacks. */

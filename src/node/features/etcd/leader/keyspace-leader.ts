@@ -188,7 +188,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   ): Promise<KeyspaceResponse> {
     const { catalog, clusterVersion } = this.#options;
     const leader = this.#shards.leaderAt(call);
-    const last = await catalog.lastRevisionOf(leader, call);
+    const last = await catalog.lastRevisionOf(call.name, call.deadline);
     const isReused = last.revision > 0 || leader.machine.state.revision > 0;
     const isFenced = isReused && clusterVersion() >= POLICY_FENCE_VERSION;
     const policyRevision = isFenced ? last.policyRevision : 0;

@@ -3,11 +3,7 @@
 import { must } from '../../../../lib/kernel/assert.ts';
 import { toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
-import {
-  COMPACTION_MARKER_VERSION,
-  EPOCH_VERSION,
-  SLICED_VERSION,
-} from '../../../../lib/kernel/cluster/cluster-version.ts';
+import { EPOCH_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Random } from '../../../../lib/kernel/random.ts';
 import {
@@ -107,14 +103,13 @@ export class KeyspaceWrites {
     const { machine, term } = leader;
     const { session, action, isExempt, authTag, user } = proposed;
     const timestamp = needsTime(action) ? machine.clock.leaderTime(term) : undefined;
-    const isSliced = this.#options.clusterVersion() >= SLICED_VERSION;
     const epoch = this.#epochs.next(leader);
     const allowsEpochs = epoch !== '' && this.#options.clusterVersion() >= EPOCH_VERSION;
     return encodeKeyspaceCommand({
       session,
       timestamp,
       action,
-      isSliced,
+      isSliced: true,
       isExempt,
       authTag,
       user,
@@ -126,9 +121,7 @@ export class KeyspaceWrites {
   #weigh({ machine }: Leader, { session, txn, authTag, user }: KeyspaceWrite): Write {
     const { index } = machine.revisions;
     const transaction = decodeTransaction(txn);
-    const isExempt =
-      isAdmittedMarker(transaction, index) &&
-      this.#options.clusterVersion() >= COMPACTION_MARKER_VERSION;
+    const isExempt = isAdmittedMarker(transaction, index);
     const growthBytes = isExempt ? 0 : growthOfPuts(transaction);
     const { copiedBytes, total: cost } = estimateCost(transaction, index);
     const action = { case: 'txn', value: txn } as const;

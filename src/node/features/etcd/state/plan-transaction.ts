@@ -39,7 +39,7 @@ export interface Plan {
 export interface PlanOptions {
   readonly keyspace: KeyspaceView;
   readonly flushed: RecordReader;
-  /** If false, the keys that a delete removes count against the visit limit, as on old replicas. */
+  /** If false, the keys that a delete removes count against the visit limit, as in old logs. */
   readonly isSliced: boolean;
 }
 
