@@ -14,8 +14,6 @@ export interface Member {
 
 export interface ClusterReport {
   readonly clusterId: string;
-  /** Absent in the previous release. */
-  readonly clusterVersion?: number;
   readonly prophet: { readonly leader: string; readonly members: readonly Member[] };
 }
 

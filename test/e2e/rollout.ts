@@ -2,17 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { allPods, NAME, NAMESPACE, untilTrue } from './database.ts';
-import { isReady, look, type Meta, type Pod } from './kubernetes.ts';
+import { isReady, look, type Pod } from './kubernetes.ts';
 import { seconds } from './load.ts';
 
 const ROLL_MS = 360_000;
 
 interface StatefulSet {
-  readonly metadata: Meta;
-  readonly spec: {
-    readonly persistentVolumeClaimRetentionPolicy: Record<'whenDeleted' | 'whenScaled', string>;
-  };
-  readonly status: { readonly observedGeneration: number; readonly updateRevision: string };
+  readonly status: { readonly updateRevision: string };
 }
 
 /** Maps each pod to a value that changes when the pod is recreated or a container restarts. */
@@ -43,7 +39,7 @@ export async function rollOut(change: () => Promise<void>): Promise<string> {
   return `${old.size} pods replaced in ${seconds(tookMs)}`;
 }
 
-export function readSets(): Promise<readonly StatefulSet[]> {
+function readSets(): Promise<readonly StatefulSet[]> {
   const sets = `/apis/apps/v1/namespaces/${NAMESPACE}/statefulsets`;
   return Promise.all(
     ['prophet', 'data'].map((part) => look<StatefulSet>(`${sets}/${NAME}-${part}`)),

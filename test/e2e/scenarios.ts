@@ -6,10 +6,8 @@ import { fileURLToPath } from 'node:url';
 export const SCENARIOS = {
   install: 'the chart installs, and a new cluster is protected',
   'get-started': 'the first page for hosts runs two control planes, and restores one',
-  'off-volume': 'a cluster that runs outside its volumes is reported and moved onto them',
   'storage-class': 'a mistyped StorageClass is corrected, and data moves to other volumes',
   drain: 'drains cost no quorum even without the operator, and end on a Node with two data pods',
-  'from-first-release': 'operator and nodes are upgraded from the first release',
   'from-release':
     'operator and nodes are upgraded from the last release without a failed operation',
   monitoring: 'Prometheus discovers and scrapes every pod, and no alert fires',

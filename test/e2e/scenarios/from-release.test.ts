@@ -24,22 +24,22 @@ import { incarnationsOf, readRevisions, rollOut } from '../rollout.ts';
 import { needsMachines, readSession } from '../session.ts';
 
 const MIGRATE_MS = 120_000;
-/** As in production.yaml. The legacy merge would give another pod template. */
+/** As in production.yaml. Both operators must merge it into the same pod template. */
 const topologySpreadConstraints = [
   { maxSkew: 1, topologyKey: 'topology.kubernetes.io/zone', whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
 test('operator and nodes are upgraded from the last release', {
   ...needsMachines(),
-  ...(await needsHistory(LAST_RELEASE)),
+  ...(await needsHistory()),
 }, async (context) => {
   const { image } = readSession();
   // The scenarios that follow need the current operator, even after a failure.
   context.after(() => installChart(image));
   const template = { spec: { topologySpreadConstraints } };
-  const setUp = () => installRelease(LAST_RELEASE, { template, whenDeleted: 'Delete' });
+  const setUp = () => installRelease({ template, whenDeleted: 'Delete' });
   // Applications keep their old client library during an upgrade.
-  const load = { context, setUp, image: LAST_RELEASE.image };
+  const load = { context, setUp, image: LAST_RELEASE };
   await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
     const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
     const oldOperators = (await operatorPods()).map(({ metadata }) => metadata.name);
