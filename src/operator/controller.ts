@@ -141,7 +141,7 @@ export class Controller {
         ? await readStorageClasses(kube, { ...objects, spec })
         : undefined,
       ...contact,
-      restore: await this.#restore.observe(id, { database: contact.database, spec }),
+      restore: await this.#restore.observe(id, contact.database),
       imageRepository,
       platformAssignsUserIds: this.#options.platformAssignsUserIds,
       admissions: this.#writer.admissionsOf(id),

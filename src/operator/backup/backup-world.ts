@@ -1,6 +1,6 @@
 // What one reconcile knows about a MatrixKVBackup or MatrixKVRestore, and what it plans.
 
-import { EPOCH_VERSION, REPLACEMENT_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { EPOCH_VERSION, OLDEST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { controllerOf, referenceTo } from '../cluster/ownership.ts';
@@ -135,7 +135,7 @@ function describeVersion(resource: Resource, cluster: MatrixKVCluster): Finding 
   const version = cluster.status?.clusterVersion;
   const subject = `MatrixKVCluster ${cluster.metadata.name}`;
   if (version === undefined) return no('WaitingForCluster', `${subject} has not responded yet`);
-  const needed = isPooled(resource) ? EPOCH_VERSION : REPLACEMENT_VERSION;
+  const needed = isPooled(resource) ? EPOCH_VERSION : OLDEST_CLUSTER_VERSION;
   if (version >= needed) return undefined;
   const field = isContinuous(resource) && !isPooled(resource) ? 'continuous' : 'keyspace';
   const message = `spec.${field} needs cluster version ${needed}, but ${subject} has ${version}: raise its spec.version, and wait until all nodes run it`;

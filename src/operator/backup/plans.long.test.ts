@@ -503,7 +503,7 @@ test('a run is deleted if its pod never terminates, unless that has a successor'
   assert.deepEqual(planBackup(worldAt(10, { jobs, pods: [lost, running] })).deletions, []);
 });
 
-const CURRENT = clusterOf({}, { clusterVersion: 16, tls: TLS });
+const CURRENT = clusterOf({}, { clusterVersion: 17, tls: TLS });
 const TENANT = { ...objectOf(KINDS.keyspace, 'a'), spec: { cluster: 'demo' } };
 
 function tenantWorld(spec: JsonObject, facts: Partial<World> = {}): World {
@@ -700,7 +700,7 @@ test('Velero brings back no restore that would replace a keyspace, nor its Job o
 });
 
 test('the restore of a keyspace starts while another one has no quorum', () => {
-  const status = { ...unavailable('ShardQuorumLost').cluster?.status, clusterVersion: 16 };
+  const status = { ...unavailable('ShardQuorumLost').cluster?.status, clusterVersion: 17 };
   const world = { ...tenantWorld({}, { cluster: clusterOf({}, status) }), resource: ROLLBACK };
   assert.equal(planRestore(world).write?.kind, 'Job');
 });

@@ -7,8 +7,8 @@ import { readDatabase } from './database-view.ts';
 
 test('the members of an older release are voters, with their positions as ids', () => {
   const members = [{ name: 'a', isUp: true }, { name: 'b' }];
-  const view = readDatabase(clusterJson({}, members), []);
-  assert.equal(view.clusterVersion, undefined);
+  const view = readDatabase(clusterJson({ clusterVersion: undefined }, members), []);
+  assert.equal(view.clusterVersion, 1);
   assert.deepEqual(
     view.members.map(({ id, state }) => `${id} ${state}`),
     ['1 Voter', '2 Voter'],

@@ -104,7 +104,7 @@ export class DatabaseClient {
     return this.get(node, { path: '/v1/health', shape: HEALTH }).then(readReport, () => undefined);
   }
 
-  /** Undefined if the node does not respond, cannot reach every shard, or is too old. */
+  /** Undefined if the node does not respond, or cannot reach every shard. */
   restore(node: NodeEndpoint): Promise<Restore | undefined> {
     return this.get(node, { path: '/v1/restore', shape: RESTORE }).catch(() => undefined);
   }

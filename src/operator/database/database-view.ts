@@ -62,8 +62,7 @@ export interface DatabaseView
   /** The node that responded. */
   readonly source: NodeEndpoint;
   readonly isBootstrapped: boolean;
-  /** Undefined for a release that has no cluster versions. */
-  readonly clusterVersion: number | undefined;
+  readonly clusterVersion: number;
   /** The name of the pod that leads Prophet, or '' if no leader is known. */
   readonly leader: string;
   readonly members: readonly MemberView[];
@@ -99,7 +98,8 @@ export function readDatabase(
     ...(quotas && { quotas }),
     clusterId: cluster.clusterId,
     isBootstrapped: cluster.bootstrapped,
-    clusterVersion: cluster.clusterVersion,
+    // The first releases report no version.
+    clusterVersion: cluster.clusterVersion ?? 1,
     leader: cluster.prophet.leader,
     // An older release lists only the founders, which all vote and have their positions as ids.
     members: cluster.prophet.members.map(({ id, name, state, isUp, isCaughtUp }, position) => ({

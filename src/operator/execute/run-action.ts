@@ -7,9 +7,8 @@ import type { NodeEndpoint } from '../database/database-view.ts';
 import type { KubeClient } from '../kube/kube-client.ts';
 import type { KubeObject, Pod } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
-import { isLostUntilUpgrade } from '../model/member-loss.ts';
 import { isJoinConfigured } from '../model/membership.ts';
-import { databaseOf, podNamed, storeOn, type World } from '../model/world.ts';
+import { databaseOf, storeOn, type World } from '../model/world.ts';
 import { votersOf } from '../policies/member-changes.ts';
 import { deleteObject } from './object-writer.ts';
 
@@ -115,13 +114,10 @@ async function checkStore(
   return safety[may] ? '' : safety.blockers.join(', ') || `store ${store.id} is still needed`;
 }
 
-/** The other voters must be up and caught up, except one that only an upgrade can bring back. */
+/** The other voters must be up and caught up. */
 function checkMember(world: World, pod: Pod): string {
   if (databaseOf(world) === undefined) return 'Prophet does not respond';
-  const others = votersOf(world).filter(({ name }) => {
-    const other = podNamed(world, name);
-    return name !== pod.metadata.name && !(other && isLostUntilUpgrade(world, other));
-  });
+  const others = votersOf(world).filter(({ name }) => name !== pod.metadata.name);
   const behind = others.find(({ isUp, isCaughtUp }) => isUp === false || isCaughtUp === false);
   return behind === undefined ? '' : `Prophet member ${behind.name} is down or lagging`;
 }

@@ -10,6 +10,7 @@ import { describeFailure } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
 import { KINDS, KubeError, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
+import { isTooOld } from '../model/version-floor.ts';
 import { conditionOf } from '../model/world.ts';
 import { isStopped } from '../status/restore-status.ts';
 import { decisionOn, requestedDeletions, withdrawDecision } from './decisions.ts';
@@ -215,9 +216,8 @@ export class KeyspaceSweeper {
 
   async #readManaged(key: ObjectKey): Promise<MatrixKVCluster | undefined> {
     const cluster = await this.#options.readCluster(key);
-    return cluster && cluster.spec?.['paused'] !== true && !isStopped(cluster)
-      ? cluster
-      : undefined;
+    if (cluster === undefined || cluster.spec?.['paused'] === true) return undefined;
+    return isStopped(cluster) || isTooOld(cluster) ? undefined : cluster;
   }
 
   #knownOf(cluster: MatrixKVCluster, names: ReadonlySet<string>): Known {

@@ -1,10 +1,7 @@
 // Gathers the `KeyspaceWorld`. It reads objects from the API server by name, because the operator
 // may not list Secrets.
 
-import {
-  KEYSPACE_AUTH_VERSION,
-  KEYSPACE_VERSION,
-} from '../../lib/kernel/cluster/cluster-version.ts';
+import { OLDEST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { certificatesIn } from '../../lib/tls/pem.ts';
 import { KEYSPACE_SERVICES_MAX, secretName } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
@@ -67,10 +64,8 @@ async function observeStored(
 ): Promise<KeyspaceWorld['stored']> {
   const view = trustedDatabaseOf(cluster);
   if (view === undefined) return describeUnavailable(cluster);
-  // Another namespace needs a newer version, which selects the keyspace by client certificate.
-  const version = isCrossNamespace(resource) ? KEYSPACE_AUTH_VERSION : KEYSPACE_VERSION;
-  if ((view.clusterVersion ?? 0) < version) {
-    const message = `the keyspace needs cluster version ${version}: raise spec.version of the cluster, and wait until all nodes run it`;
+  if (view.clusterVersion < OLDEST_CLUSTER_VERSION) {
+    const message = `the keyspace needs cluster version ${OLDEST_CLUSTER_VERSION}: upgrade the cluster`;
     return no('ClusterVersionTooLow', message);
   }
   // Wait for a restore of the cluster, because its backup may contain the keyspace.

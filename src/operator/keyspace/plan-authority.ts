@@ -5,12 +5,10 @@
 // It outlives the resource and the Secret, so the trust can always be removed, an administrator's
 // own authorities are left alone, and a Secret that comes back revives no revoked authority.
 
-import { KEYSPACE_AUTH_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { type Authority, chainIn } from '../../lib/tls/chain.ts';
 import { certificatesIn, type KeyPair } from '../../lib/tls/pem.ts';
 import { TLS_KEYS } from '../cluster/tls-names.ts';
 import { requiresTls } from '../model/tls-mode.ts';
-import { trustedDatabaseOf } from '../model/world.ts';
 import { isCovered } from '../objects/is-covered.ts';
 import { textIn } from '../observe/certificates.ts';
 import { no } from '../status/finding.ts';
@@ -32,9 +30,8 @@ export function planAuthority(
     const deletion = isObsolete ? [{ type: 'delete', object: authoritySecret } as const] : [];
     return { actions: [...revocations, ...deletion] };
   }
-  const version = trustedDatabaseOf(cluster)?.clusterVersion ?? KEYSPACE_AUTH_VERSION;
-  if (!requiresTls(cluster) || version < KEYSPACE_AUTH_VERSION) {
-    const message = `spec.clientAuthority needs a cluster that requires TLS, and cluster version ${KEYSPACE_AUTH_VERSION}`;
+  if (!requiresTls(cluster)) {
+    const message = 'spec.clientAuthority needs a cluster that requires TLS';
     return { actions: [], problem: no('AuthorityNotSupported', message) };
   }
   const published = publishedAuthorityOf(world);

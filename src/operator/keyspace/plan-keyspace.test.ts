@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_KEYSPACE_SETTINGS } from '../../lib/api/keyspace/keyspace-service.ts';
 import { must } from '../../lib/kernel/assert.ts';
-import { KEYSPACE_AUTH_VERSION, OWNER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { OLDEST_CLUSTER_VERSION, OWNER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { authoritiesIn } from '../../lib/tls/chain.ts';
 import { createAuthority } from '../../lib/tls/issue.ts';
 import { DAY_MS, TestAuthority } from '../../lib/tls/testing/test-authority.ts';
@@ -320,13 +320,12 @@ test('cert-manager must issue again after the node certificate has left its auth
   assert.deepEqual(stepsOf(own), ['delete Certificate']);
 });
 
-test('a client authority precedes the Secret, and needs TLS and a recent cluster', () => {
+test('a client authority precedes the Secret, and needs TLS', () => {
   const resource = { ...RESOURCE, spec: { clientAuthority: true } };
   const lastSteps = (cluster: World): readonly string[] =>
     stepsOf({ ...fresh(cluster), resource }).slice(-2);
   assert.deepEqual(lastSteps(withTls()), ['create-authority', 'issue Secret']);
-  const older = atVersion(withTls(), KEYSPACE_AUTH_VERSION - 1);
-  for (const cluster of [worldOf(), withTls({ modes: ['Prefer', 'Require'] }), older]) {
+  for (const cluster of [worldOf(), withTls({ modes: ['Prefer', 'Require'] })]) {
     assert.deepEqual(lastSteps(cluster), ['mark-stored', 'AuthorityNotSupported']);
   }
 });
@@ -524,7 +523,7 @@ function withTls(facts: TlsFacts = {}): World {
     kind: 'Pod',
     metadata: { name: `demo-data-${index}`, labels: { 'matrixkv.io/tls': mode } },
   }));
-  return atVersion({ ...world, tls, pods, owned: [] }, KEYSPACE_AUTH_VERSION);
+  return atVersion({ ...world, tls, pods, owned: [] }, OLDEST_CLUSTER_VERSION);
 }
 
 function atVersion(world: World, clusterVersion: number): World {

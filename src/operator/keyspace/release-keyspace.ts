@@ -1,7 +1,7 @@
 // Ends all access to a keyspace whose owner is gone, and keeps its data (ADR 0082). Idempotent.
 
 import type { KeyspaceOwner } from '../../lib/api/admin/keyspace-owner.ts';
-import { KEYSPACE_AUTH_VERSION, OWNER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
+import { OWNER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import {
   configureKeyspace,
@@ -47,7 +47,7 @@ export async function releaseKeyspace(
   // Until the cluster records owners, the user stays without its role, and names the owner.
   await revokeUsers(target, names.filter(isAuthorityUser));
   // Without TLS, disabling the keyspace's authentication would open it instead of closing it.
-  if (tls?.mode === 'Require' && clusterVersion >= KEYSPACE_AUTH_VERSION)
+  if (tls?.mode === 'Require')
     await configureKeyspace(target, { clientAuthorities: '', authEnabled: false });
   return retained;
 }

@@ -6,18 +6,9 @@ import { NODE_EXIT_CODES } from '../../lib/kernel/cluster/node-exit-codes.ts';
 import type { MemberStatus } from '../cluster/custom-resource.ts';
 import type { MemberView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';
-import { canChangeMembers, membersOf } from './membership.ts';
 import { failureOf } from './pod-failure.ts';
 import { nodeContainerOf } from './pod-state.ts';
-import {
-  claimOf,
-  databaseOf,
-  isOutdated,
-  podNamed,
-  setOf,
-  unschedulableSince,
-  type World,
-} from './world.ts';
+import { claimOf, podNamed, unschedulableSince, type World } from './world.ts';
 
 export interface MemberLoss {
   readonly kind: 'EmptyVolume' | 'VolumeLost' | 'VolumeUnreachable' | 'Corrupt' | 'NotVoting';
@@ -77,23 +68,6 @@ export function memberStatusOf(
 ): MemberStatus | undefined {
   const lines = cluster.status?.prophet?.members ?? [];
   return lines.find((line) => line.id === String(id) && line.pod === name);
-}
-
-/**
- * The pod's member is lost, and the cluster version is too low to replace it. An upgrade must not
- * wait for such a pod. A failure that the upgrade itself may have caused does not count.
- */
-export function isLostUntilUpgrade(world: World, pod: Pod): boolean {
-  const database = databaseOf(world);
-  const member = membersOf(world)?.find(({ name }) => name === pod.metadata.name);
-  if (database === undefined || canChangeMembers(database) || member?.isUp !== false) return false;
-  const loss = lossOf(world, pod);
-  if (loss === undefined || isTransient(world, member, loss)) return false;
-  if (world.now < dueTimeOf(world, member, loss)) return false;
-  if (loss.kind !== 'Corrupt' && loss.kind !== 'NotVoting') return true;
-  const createdAt = parseTime(pod.metadata.creationTimestamp ?? '') ?? 0;
-  const wasDownBefore = downSince(world, member) + JOIN_MS <= createdAt;
-  return wasDownBefore || isOutdated(pod, setOf(world, 'prophet'));
 }
 
 function downSince(world: World, member: MemberView): number {

@@ -203,22 +203,6 @@ describe('spec.prophet.replicas', () => {
       /Adding/,
     ],
     [
-      'an older release gets no further pod',
-      5,
-      databaseWith({ clusterVersion: undefined }),
-      [],
-      3,
-      /upgrade spec.version/,
-    ],
-    [
-      'an older release loses no pod',
-      1,
-      databaseWith({ clusterVersion: undefined }),
-      [],
-      3,
-      /upgrade spec.version/,
-    ],
-    [
       'another cluster at the same IP is ignored',
       1,
       { ...prophetOf({}), clusterId: 'other' },
@@ -283,12 +267,8 @@ describe('spec.prophet.replicas', () => {
     assert.match(budgetOf(grown), /"minAvailable":3/);
   });
 
-  test('an upgrade comes first when the change needs it, and second otherwise', () => {
+  test('a membership change comes before an upgrade', () => {
     const facts = { spec: replicas(5), pods: { 'demo-prophet-0': OLD } };
-    for (const clusterVersion of [undefined, 1]) {
-      const database = databaseWith({ clusterVersion });
-      assert.deepEqual(actionsIn(worldOf({ ...facts, database })), ['restart-pod demo-prophet-0']);
-    }
     assert.deepEqual(actionsIn(worldOf(facts)), ['add-member demo-prophet-3']);
     const database = prophetOf({}, {}, { state: 'Leaving' });
     assert.deepEqual(actionsIn(worldOf({ ...facts, spec: replicas(1), database })), []);
@@ -456,57 +436,6 @@ describe('a lost member', () => {
     );
     const two = ailing(EMPTY, DOWN, { pods: { 'demo-prophet-1': EMPTY }, database: 'leaderless' });
     assert.match(conditionIn(two, 'Ready').message, /recover\.sh/);
-  });
-
-  describe('of an older release', () => {
-    const client = new DatabaseClient(() => Promise.reject(new Error('Nobody is asked')));
-    const database = { ...prophetOf({}, {}, DOWN), clusterVersion: undefined };
-    const upgrading = (pod: PodFacts, old: string, minutes = 11): World =>
-      ailing(pod, DOWN, { database, minutes, pods: { [old]: OLD } });
-
-    test('asks for an upgrade', () => {
-      const world = ailing(EMPTY, DOWN, { database });
-      assert.deepEqual(actionsIn(world), []);
-      assert.match(progressOf(world), /upgrade spec.version/);
-      assert.equal(plan(world).status.clusterVersion, 1);
-    });
-
-    test('does not block the upgrade', async () => {
-      for (const pod of [EMPTY, { ...STRANDED, ...OLD }, { ...CORRUPT, createdAt: ago(MINUTE) }]) {
-        for (const old of ['demo-prophet-0', 'demo-data-0']) {
-          assert.deepEqual(actionsIn(upgrading(pod, old)), [`restart-pod ${old}`]);
-        }
-        const world = upgrading(pod, 'demo-prophet-0');
-        for (const action of plan(world).actions)
-          assert.equal(await checkSafety(action, world, client), '');
-      }
-    });
-
-    test('does not keep the new template from the data pods', () => {
-      const world = ailing({ ...STRANDED, ...OLD }, DOWN, {
-        database,
-        ...LATE,
-        spec: { version: '0.2.0' },
-      });
-      assert.deepEqual(
-        plan(applied(world)).apply.map(({ metadata }) => metadata.name),
-        ['demo-data'],
-      );
-    });
-
-    test('blocks an upgrade that may have broken it, and any other rollout', () => {
-      const broken = { ...RUNNING, createdAt: ago(11 * MINUTE) };
-      assert.deepEqual(actionsIn(upgrading(broken, 'demo-prophet-0')), []);
-      const world = upgrading(EMPTY, 'demo-prophet-0');
-      const { containers = [] } = setIn(world, 'prophet')?.spec?.template?.spec ?? {};
-      const pods = world.pods.map((pod) => ({ ...pod, spec: { ...pod.spec, containers } }));
-      assert.deepEqual(actionsIn({ ...world, pods }), []);
-    });
-
-    test('is replaced when all other nodes are upgraded', () => {
-      const upgraded = { ...database, clusterVersion: 1 };
-      assert.deepEqual(actionsIn(ailing(EMPTY, DOWN, { database: upgraded })), REPLACE);
-    });
   });
 
   test('blocks the restart of another voter, but a lost learner does not', async () => {

@@ -3,7 +3,6 @@
 // member list. While Prophet does not respond, the last known list is read from the ConfigMap, or
 // from the PVCs if nothing else is left.
 
-import { MEMBERSHIP_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { MEMBERS_MAX } from '../../lib/kernel/cluster/membership.ts';
 import {
   MEMBERS_ANNOTATION,
@@ -13,7 +12,7 @@ import {
   setName,
 } from '../cluster/names.ts';
 import { controllerOf } from '../cluster/ownership.ts';
-import type { DatabaseView, MemberView } from '../database/database-view.ts';
+import type { MemberView } from '../database/database-view.ts';
 import type { ConfigMap, VolumeClaim } from '../kube/objects.ts';
 import { podsOf, setOf, trustedDatabaseOf, type World } from './world.ts';
 
@@ -69,10 +68,6 @@ export function isJoinConfigured(world: World): boolean {
 function recordedCountOf({ metadata }: VolumeClaim): number | undefined {
   const count = Number(metadata.annotations?.[MEMBERS_ANNOTATION]);
   return Number.isInteger(count) && count >= 1 && count <= MEMBERS_MAX ? count : undefined;
-}
-
-export function canChangeMembers({ clusterVersion = 0 }: DatabaseView): boolean {
-  return clusterVersion >= MEMBERSHIP_VERSION;
 }
 
 /** No Prophet pod has run or is about to, so the founders can still be chosen freely. */

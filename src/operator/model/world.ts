@@ -47,7 +47,7 @@ export interface World extends ClusterObjects, Contact {
   readonly conflicts: readonly string[];
   /** The results of recent applies, as `admissionOf` identifies them. */
   readonly admissions: ReadonlySet<string>;
-  /** Undefined if the nodes did not report it, or are too old to restore. */
+  /** Undefined if the nodes did not report it. */
   readonly restore: Restore | undefined;
   /** Undefined unless the cluster has TLS, or is still giving it up. */
   readonly tls: TlsState | undefined;

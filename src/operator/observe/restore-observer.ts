@@ -2,8 +2,6 @@
 // wakes idle ones, so the observer remembers an answer that can no longer change.
 
 import type { Restore } from '../../lib/api/admin/activity.ts';
-import { RESTORE_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
-import type { ClusterSpec } from '../cluster/custom-resource.ts';
 import type { DatabaseClient, NoView } from '../database/database-client.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 
@@ -16,19 +14,15 @@ export class RestoreObserver {
     this.#client = client;
   }
 
-  async observe(
-    clusterKey: string,
-    { database, spec }: { readonly database: DatabaseView | NoView; readonly spec: ClusterSpec },
-  ): Promise<Restore | undefined> {
+  async observe(clusterKey: string, database: DatabaseView | NoView): Promise<Restore | undefined> {
     if (typeof database === 'string') return undefined;
-    const { clusterId, clusterVersion = 0, isBootstrapped, source } = database;
+    const { clusterId, isBootstrapped, source } = database;
     if (!isBootstrapped) {
       this.forget(clusterKey);
       return undefined;
     }
     const known = this.#final.get(clusterKey);
     if (known?.clusterId === clusterId) return known.view;
-    if (clusterVersion < RESTORE_VERSION && !spec.awaitsRestore) return undefined;
     const view = await this.#client.restore(source);
     if (view?.state === 'in-use' || view?.state === 'restored') {
       this.#final.set(clusterKey, { clusterId, view });

@@ -7,6 +7,7 @@ import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membershi
 import { fenceChangeOf, startFenceOf } from '../model/start-fence.ts';
 import { enablingBlocker, modesInUse, nextMode } from '../model/tls-mode.ts';
 import { heldImageOf } from '../model/unstated-tls.ts';
+import { clusterVersionOf, isTooOld } from '../model/version-floor.ts';
 import { clusterIdOf, hasConflicts, podsOf, setOf, type World } from '../model/world.ts';
 import { changesClaimTemplate } from '../objects/claim-template.ts';
 import { type DesiredObjects, desiredObjects } from '../objects/desired.ts';
@@ -35,7 +36,9 @@ export function objectChanges(world: World): ObjectChanges {
   }
   const isProphetReady =
     !prophet.some((object) => outdated.includes(object)) && isProphetRolledOut(world);
-  const isDataFree = setOf(world, 'data') === undefined || world.spec.isSuspended || isProphetReady;
+  // A cluster that is too old starts all pods at once, because the first one pauses it again.
+  const isStopped = world.spec.isSuspended || isTooOld(world.cluster, clusterVersionOf(world));
+  const isDataFree = setOf(world, 'data') === undefined || isStopped || isProphetReady;
   // Repeating an earlier apply is not progress: Ready would flap with every operator restart.
   const isRepeat = (object: KubeObject): boolean => {
     const live = liveOf(world, object);

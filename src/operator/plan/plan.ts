@@ -14,6 +14,7 @@ import {
   type TlsAction,
 } from '../model/actions.ts';
 import { mustUnprotect } from '../model/tls-mode.ts';
+import { needsOfflineUpgrade } from '../model/version-floor.ts';
 import { clusterIdOf, conditionOf, databaseOf, hasConflicts, type World } from '../model/world.ts';
 import { annotateClaims } from '../policies/annotate-claims.ts';
 import { deleteClaims } from '../policies/delete-claims.ts';
@@ -62,7 +63,7 @@ const REQUEUE_BUSY_MS = 2_000;
 const REQUEUE_IDLE_MS = 15_000;
 
 export function plan(observed: World): Plan {
-  const world = withTemporarySpec(observed);
+  const world = withVersionPause(withTemporarySpec(observed));
   const { isPaused, isSuspended } = world.spec;
   const clusterId = clusterIdOf(world);
   const isFrozen = isPaused || hasConflicts(world);
@@ -97,6 +98,10 @@ export function plan(observed: World): Plan {
     status,
     requeueAfterMs: isIdle ? REQUEUE_IDLE_MS : REQUEUE_BUSY_MS,
   };
+}
+
+function withVersionPause(world: World): World {
+  return needsOfflineUpgrade(world) ? { ...world, spec: { ...world.spec, isPaused: true } } : world;
 }
 
 function firstMove(world: World): Move | undefined {

@@ -30,7 +30,6 @@ import {
 } from '../model/world.ts';
 import { hasClaimTemplateFor } from '../objects/claim-template.ts';
 import { isOffVolume, nodeIn, pathOnClaim } from '../objects/data-location.ts';
-import { describeVersionBlocker } from './member-changes.ts';
 import type { Move, Step } from './policy.ts';
 import { describeDataBlocker, isPodSettled, leadershipsOf } from './rollout.ts';
 
@@ -146,8 +145,7 @@ function describeBlocker(world: World, misplaced: Misplaced, component: Componen
     members.every(({ state }) => state === 'Voter');
   if (!isSteady) return "Prophet's membership is changing";
   if (database.isAwaitingReports) return "Prophet's new leader has not heard from all stores yet";
-  const { name } = pod.metadata;
-  if (component === 'data') return describeDataBlocker(database, name);
+  if (component === 'data') return describeDataBlocker(database, pod.metadata.name);
   assert(members.length >= MEMBERS_MIN, 'A single member gets two more before it moves');
-  return describeVersionBlocker(world, name);
+  return '';
 }

@@ -22,8 +22,7 @@ export type Step =
   | 'Waiting'
   | 'WaitingForHuman'
   | 'WaitingForPod'
-  | 'WaitingForPods'
-  | 'WaitingForUpgrade';
+  | 'WaitingForPods';
 
 export interface Move {
   readonly operation: Pick<Operation, 'type' | 'pod'> & { readonly step: Step };

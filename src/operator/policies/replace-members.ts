@@ -16,7 +16,7 @@ import {
 import { membersOf } from '../model/membership.ts';
 import { nodeContainerOf } from '../model/pod-state.ts';
 import { claimOf, podsOf, type World } from '../model/world.ts';
-import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
+import { describeMajorityBlocker } from './member-changes.ts';
 import { firstActive, type Move, type Step } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';
 
@@ -49,8 +49,6 @@ function replaceMember(world: World, casualty: Casualty): Move | undefined {
   if (member.isUp !== false || isTransient(world, member, loss)) return undefined;
   if (isAboutPredecessor(world, casualty)) return undefined;
   const { name, id: memberId } = member;
-  const tooOld = describeVersionBlocker(world, name);
-  if (tooOld !== '') return moveOf(pod, 'WaitingForUpgrade', [], `${loss.text}; ${tooOld}`);
   if (!world.spec.failover.isAutomatic) {
     const remedy = `failover.mode is Manual: run mkv prophet replace ${name}`;
     return moveOf(pod, 'WaitingForHuman', [], `${loss.text}; ${remedy}`);

@@ -22,7 +22,7 @@ const DATA = [0, 1, 2, 3].map((n) => `demo-data-${n}`);
 const PROPHET = [0, 1, 2].map((n) => `demo-prophet-${n}`);
 const OLD = { revision: 'old' };
 const JUST_NOW = formatTime(NOW - 1_000);
-const SERVED = { version: '0.1.0' };
+const SERVED = { clusterVersion: 17, version: '0.2.0' };
 const CRASHED = { isReady: false, waiting: { reason: 'CrashLoopBackOff' }, exitCode: 1 };
 const INITIALIZING = { isReady: false, waiting: { reason: 'PodInitializing' } };
 const CREATING = { isReady: false, waiting: { reason: 'ContainerCreating' } };

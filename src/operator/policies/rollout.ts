@@ -8,10 +8,6 @@
 // pod.
 //
 // Prophet's pods do not wait for data pods, which get a corrected template only after them.
-//
-// A lost member can be replaced only at cluster version 2 or later. The upgrade to that version
-// therefore proceeds without the member, although Prophet may then briefly lose its quorum at each
-// restart.
 
 import { parseTime } from '../../lib/kernel/clock.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
@@ -19,7 +15,6 @@ import type { Component } from '../cluster/custom-resource.ts';
 import type { DatabaseView } from '../database/database-view.ts';
 import type { Pod } from '../kube/objects.ts';
 import { hasServed } from '../model/history.ts';
-import { isLostUntilUpgrade } from '../model/member-loss.ts';
 import { isNodeReady, isOverdue, isUpForProphet, nodeContainerOf } from '../model/pod-state.ts';
 import {
   conditionOf,
@@ -34,7 +29,7 @@ import {
   storeOn,
   type World,
 } from '../model/world.ts';
-import { isOffVolume, nodeIn } from '../objects/data-location.ts';
+import { isOffVolume } from '../objects/data-location.ts';
 import { votersOf } from './member-changes.ts';
 import type { Move } from './policy.ts';
 import { reasonToRecreate } from './recreate-stuck-pods.ts';
@@ -60,17 +55,10 @@ export function isProphetRolledOut(world: World): boolean {
   return outdatedPods(world, 'prophet').length === 0;
 }
 
-/**
- * Excludes an unscheduled pod of a lost member, which a restart would not start either. A pod whose
- * data is outside its PVC is left to `move-volumes.ts`.
- */
+/** Excludes a pod whose data is outside its PVC, because a restart would delete that data. */
 function outdatedPods(world: World, component: Component): readonly Pod[] {
   const set = setOf(world, component);
-  const isStranded = (pod: Pod): boolean =>
-    pod.spec?.nodeName === undefined && isLostUntilUpgrade(world, pod);
-  return podsOf(world, component).filter(
-    (pod) => isOutdated(pod, set) && !isStranded(pod) && !isOffVolume(pod),
-  );
+  return podsOf(world, component).filter((pod) => isOutdated(pod, set) && !isOffVolume(pod));
 }
 
 function rollOut(world: World, component: Component): Move | undefined {
@@ -107,7 +95,6 @@ function describeBlocker(world: World, component: Component, next: Pod): string 
     if (pods.length !== wanted) return `${pods.length} of ${wanted} ${of} pods exist`;
     const blocker = pods.find((pod) => {
       if (reasonToRecreate(world, pod, of) !== undefined) return true;
-      if (isLostUntilUpgrade(world, pod) && getsNewImage(world, next, component)) return false;
       if (of === component && isReady(next)) return !isPodSettled(world, pod);
       // Pods that are stuck on the old template must not block each other: Prophet decides.
       return !isNodeSettled(world, pod) && !(isOutdated(pod, set) && isStuck(world, pod));
@@ -121,10 +108,6 @@ function describeBlocker(world: World, component: Component, next: Pod): string 
   return component === 'data'
     ? describeDataBlocker(database, name)
     : describeMemberBlocker(world, name);
-}
-
-function getsNewImage(world: World, pod: Pod, component: Component): boolean {
-  return nodeIn(pod.spec)?.image !== nodeIn(setOf(world, component)?.spec?.template?.spec)?.image;
 }
 
 /** Two voters have no majority without either one, and occur only during a membership change. */

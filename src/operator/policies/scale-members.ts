@@ -16,7 +16,7 @@ import {
 } from '../model/membership.ts';
 import { isOverdue } from '../model/pod-state.ts';
 import { isReady, podNamed, podsOf, type World } from '../model/world.ts';
-import { describeMajorityBlocker, describeVersionBlocker } from './member-changes.ts';
+import { describeMajorityBlocker } from './member-changes.ts';
 import type { Move, Step } from './policy.ts';
 
 export function scaleMembers(world: World): Move | undefined {
@@ -30,7 +30,7 @@ export function scaleMembers(world: World): Move | undefined {
   const idle = surplus.findLast(({ state, isUp }) => state !== 'Voter' || isUp === false);
   const changing = members.find(({ state }) => state === 'Leaving');
   if (changing !== undefined) return waitForChange(world, changing, members);
-  if (idle !== undefined) return remove(world, idle, describeMajorityBlocker(world, idle));
+  if (idle !== undefined) return remove(idle, describeMajorityBlocker(world, idle));
   const joining = members.find(({ state }) => state !== 'Voter');
   if (joining !== undefined) return waitForChange(world, joining, members);
   const missing = Array.from({ length: wanted }, (_, ordinal) => memberName(world, ordinal)).find(
@@ -39,12 +39,11 @@ export function scaleMembers(world: World): Move | undefined {
   if (missing !== undefined) return add(world, missing, members);
   const last = surplus.at(-1);
   if (last === undefined) return waitForPod(world);
-  return remove(world, last, describeUnsteady(world, members.slice(0, -1)));
+  return remove(last, describeUnsteady(world, members.slice(0, -1)));
 }
 
 function add(world: World, pod: string, members: readonly MemberView[]): Move {
   const waitsFor =
-    describeVersionBlocker(world, pod) ||
     describeUnsteady(world, members) ||
     describeLeftover(world, pod) ||
     (isJoinConfigured(world) ? '' : 'the ConfigMap must set MATRIXKV_JOIN first');
@@ -53,8 +52,7 @@ function add(world: World, pod: string, members: readonly MemberView[]): Move {
   return { operation: { type: 'AddMember', pod, step: 'Adding' }, waitsFor, actions: [action] };
 }
 
-function remove(world: World, { name: pod, id }: MemberView, blocker: string): Move {
-  const waitsFor = describeVersionBlocker(world, pod) || blocker;
+function remove({ name: pod, id }: MemberView, waitsFor: string): Move {
   if (waitsFor !== '') return waiting('RemoveMember', { pod, step: 'Waiting', waitsFor });
   return {
     operation: { type: 'RemoveMember', pod, step: 'Removing' },

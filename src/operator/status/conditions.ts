@@ -4,6 +4,7 @@
 // conditions.long.test.ts lists the rules that hold between them.
 
 import { formatTime } from '../../lib/kernel/clock.ts';
+import { OLDEST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import type {
   ClusterCondition,
@@ -15,6 +16,7 @@ import type { KubeObject } from '../kube/objects.ts';
 import { hasServed } from '../model/history.ts';
 import { isFounded } from '../model/membership.ts';
 import { activeTlsOf } from '../model/tls-mode.ts';
+import { needsOfflineUpgrade } from '../model/version-floor.ts';
 import { databaseOf, isReady, newestRevision, podsOf, setOf, type World } from '../model/world.ts';
 import { resizeOf } from '../policies/fit-claims.ts';
 import type { Move } from '../policies/policy.ts';
@@ -72,9 +74,10 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
     ? observeSuspended(world, planned)
     : observeRunning(world, planned);
   const conflict = world.conflicts.join('; ');
-  const blocked = conflict === '' ? undefined : no('NameConflict', conflict);
+  const tooOld = needsOfflineUpgrade(world) ? describeTooOld(world) : undefined;
+  const blocked = tooOld ?? (conflict === '' ? undefined : no('NameConflict', conflict));
   const paused = world.spec.isPaused
-    ? no('Paused', 'spec.paused is true: reconciliation is paused')
+    ? (tooOld ?? no('Paused', 'spec.paused is true: reconciliation is paused'))
     : undefined;
   const tls = activeTlsOf(world);
   const restored = describeRestored(world);
@@ -93,6 +96,13 @@ export function conditionsOf(world: World, planned: Planned): readonly ClusterCo
     ...(isStalled && { Stalled: yes(progressing.reason, progressing.message) }),
   };
   return withTimes(findings, { resource: world.cluster, now: world.now });
+}
+
+/** This also shows after the upgrade, until Prophet has reported the new version. */
+function describeTooOld({ spec }: World): Finding {
+  const fields = spec.statesTlsMode ? 'spec.version' : 'spec.version and spec.tls.mode';
+  const message = `reconciliation is paused until Prophet reports cluster version ${OLDEST_CLUSTER_VERSION} or later. To upgrade older nodes, set spec.suspend, change ${fields}, and resume`;
+  return no('ClusterVersionTooLow', message);
 }
 
 /** The status for an invalid spec. The pods keep running, but are not observed meanwhile. */

@@ -20,7 +20,6 @@ const STEPS: Readonly<Record<Step, string>> = {
   WaitingForHuman: 'waiting for an administrator',
   WaitingForPod: 'waiting for the pod of the new member',
   WaitingForPods: 'waiting for other pods',
-  WaitingForUpgrade: 'waiting for an upgrade',
 };
 
 const GOALS: Readonly<Record<OperationType, string>> = {

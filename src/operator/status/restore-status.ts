@@ -14,8 +14,7 @@ export function describeRestore({ cluster, spec, restore }: World): Finding | un
     const before = conditionOf(cluster, 'Available')?.reason ?? '';
     const mayBeClosed =
       spec.awaitsRestore || CLOSED_REASONS.has(before) || before === UNKNOWN_REASON;
-    const message =
-      'the nodes do not report the state of the restore: if this persists, check that spec.version supports restores';
+    const message = 'the nodes do not report the state of the restore';
     return mayBeClosed ? unknown({ reason: UNKNOWN_REASON, message }) : undefined;
   }
   if (restore.state === 'restoring' || restore.state === 'finishing') {

@@ -3,7 +3,6 @@
 // a stable cluster causes no writes.
 
 import { formatTime } from '../../lib/kernel/clock.ts';
-import { FIRST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import type {
   ClusterStatus,
   Component,
@@ -15,6 +14,7 @@ import type {
 import { CLIENT_PORT, PEER_PORT, peerServiceName, selectorOf } from '../cluster/names.ts';
 import { memberStatusOf } from '../model/member-loss.ts';
 import { activeTlsOf } from '../model/tls-mode.ts';
+import { clusterVersionOf } from '../model/version-floor.ts';
 import {
   databaseOf,
   isOutdated,
@@ -89,12 +89,6 @@ function runningVersion(world: World): string | undefined {
   );
   const [version] = versions;
   return versions.size === 1 && version !== undefined ? version : cluster.status?.version;
-}
-
-function clusterVersionOf(world: World): number | undefined {
-  const database = trustedDatabaseOf(world);
-  if (database === undefined) return world.cluster.status?.clusterVersion;
-  return database.clusterVersion ?? FIRST_CLUSTER_VERSION;
 }
 
 function quotasOf(world: World): ClusterStatus['quotas'] {

@@ -21,6 +21,7 @@ export function clusterJson(
     shards: 1,
     shardsUnderReplicated: 0,
     shardsWithoutLeader: 0,
+    clusterVersion: 17,
     ...fields,
   };
 }

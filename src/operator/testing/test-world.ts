@@ -195,7 +195,7 @@ export function databaseWith(more: Partial<DatabaseView> = {}): DatabaseView {
     source: { host: '10.0.0.1' },
     clusterId: 'demo-0a1b2c3d',
     isBootstrapped: true,
-    clusterVersion: 2,
+    clusterVersion: 17,
     leader: 'demo-prophet-1',
     members: [0, 1, 2].map((n) => memberFacts(n)),
     stores: [0, 1, 2, 3].map((n) => storeFacts(n + 1, `demo-data-${n}`)),

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { after, before, suite, type TestContext, test } from 'node:test';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import {
-  KEYSPACE_AUTH_VERSION,
+  OLDEST_CLUSTER_VERSION,
   OWNER_VERSION,
 } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
@@ -255,7 +255,7 @@ async function reuseNames(t: TestContext): Promise<void> {
 async function upgrade(t: TestContext): Promise<void> {
   const s = await Scenario.open(t, plane(), 'upgrade');
   const { put, ask, addLogin, logIn } = await startCluster(t, s, {
-    clusterVersion: KEYSPACE_AUTH_VERSION,
+    clusterVersion: OLDEST_CLUSTER_VERSION,
   });
   const ownerOf = async (name: string): Promise<unknown> =>
     (await ask(`/v1/keyspaces/${name}`))['owner'];

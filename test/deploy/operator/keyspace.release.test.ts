@@ -9,7 +9,7 @@ import { after, before, suite, type TestContext, test } from 'node:test';
 import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import {
-  KEYSPACE_VERSION,
+  OLDEST_CLUSTER_VERSION,
   OWNER_VERSION,
 } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
@@ -83,7 +83,7 @@ async function validate(t: TestContext): Promise<void> {
 
 async function followSpec(t: TestContext): Promise<void> {
   const s = await open(t, 'plain');
-  s.clusterVersion = KEYSPACE_VERSION - 1;
+  s.clusterVersion = OLDEST_CLUSTER_VERSION - 1;
   await s.create(KINDS.keyspace, 'plain', { spec: { cluster: 'dmeo', quota: '1Mi' } });
   await untilKeyspace(s, 'ClusterNotFound');
   await s.patch(KINDS.keyspace, 'plain', { spec: SPEC });
@@ -97,7 +97,7 @@ async function followSpec(t: TestContext): Promise<void> {
   assert.deepEqual(await s.list(KINDS.secret), [foreign]);
   await s.delete(KINDS.secret, 'plain-etcd');
   await untilKeyspace(s, 'ClusterVersionTooLow');
-  s.clusterVersion = KEYSPACE_VERSION;
+  s.clusterVersion = OLDEST_CLUSTER_VERSION;
   await untilKeyspace(s, 'Available');
   assert.deepEqual(await gauges(), [{ ...gauge, value: 1 }]);
   const secret: Secret = await s.get(KINDS.secret, 'plain-etcd');

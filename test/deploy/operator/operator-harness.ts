@@ -105,7 +105,7 @@ export class Scenario {
   readonly events: string[] = [];
   /** The response to GET /v1/restore. */
   restore: JsonObject = { state: 'in-use' };
-  clusterVersion = 2;
+  clusterVersion = 17;
   /** The URL of a real node, which serves the requests about keyspaces and users. */
   keyspaceNode: string | undefined;
   /** The URL of a real `mkv backup follow`, which stands for every pod of a continuous backup. */

@@ -179,7 +179,7 @@ function testMembers(): void {
     assert.deepEqual(await templatesOf(s), templates);
     assert.ok((await s.uids(POD)).every((uid) => pods.includes(uid)));
     const { status } = await s.cluster();
-    assert.deepEqual([status?.clusterVersion, status?.prophet?.members?.length], [2, 1]);
+    assert.deepEqual([status?.clusterVersion, status?.prophet?.members?.length], [17, 1]);
     assert.deepEqual(
       (await s.list(PVC)).map(({ metadata }) => metadata.annotations?.[MEMBERS_ANNOTATION]),
       Array(5).fill('1'),

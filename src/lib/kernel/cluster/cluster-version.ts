@@ -94,6 +94,9 @@ export const PROTECTION_VERSION = 18;
 /** The access policy revokes the certificates of former users. */
 export const CUTOFF_VERSION = 18;
 
+/** The lowest version that this release supports, which is that of 0.2.0. */
+export const OLDEST_CLUSTER_VERSION = 17;
+
 /** The highest version that this release supports. */
 export const SUPPORTED_CLUSTER_VERSION = 18;
 
