@@ -34,7 +34,7 @@ export async function applyPlan(
   engine: Draft['engine'],
   { plan: agreed, now }: { readonly plan: Plan; readonly now: number },
 ): Promise<'applied' | 'was applied before'> {
-  // The plan of an older release has a floor that does not follow the clock.
+  // The machine that made the plan may have had a slow clock.
   const plan = { ...agreed, firstVersion: Math.max(agreed.firstVersion, versionFloorAt(now)) };
   const ident = readIdent(engine);
   if (ident?.clusterId === plan.decision.clusterId) return 'was applied before';

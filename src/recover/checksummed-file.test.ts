@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { crc32 } from 'node:zlib';
 import { isObject } from '../lib/kernel/json-reader.ts';
 import { decodeFile, encodeFile } from './checksummed-file.ts';
 import type { NodeReport } from './node-report.ts';
@@ -51,20 +50,7 @@ test('the order of keys does not matter, but the order of a list does', () => {
   assert.throws(() => decodeFile('report', { name: 'a', text: JSON.stringify(json) }), /modified/);
 });
 
-test('files are exchanged with versions that know only the first checksum', () => {
-  const { matrixkv, format, checksum, content } = JSON.parse(encodeFile('report', REPORT));
-  assert.deepEqual([format, checksum], [1, crc32(JSON.stringify(content))]);
-  const text = JSON.stringify({ matrixkv, format, checksum, content });
-  assert.deepEqual(decodeFile('report', { name: 'a', text }), REPORT);
-  assert.throws(() => decodeFile('report', { name: 'a', text: reverseKeys(text) }), /their order/);
-});
-
-test('a plan with a local restart has a format that older releases reject', () => {
-  const formats = [{}, { isLocal: true }].map((restart) => {
-    const plan = { restarts: [restart] };
-    const text = encodeFile('plan', plan as never);
-    assert.deepEqual(decodeFile('plan', { name: 'a', text }), plan);
-    return JSON.parse(text).format;
-  });
-  assert.deepEqual(formats, [1, 2]);
+test('a file of another format is rejected', () => {
+  const text = encodeFile('report', REPORT).replace('"format": 3', '"format": 1');
+  assert.throws(() => decodeFile('report', { name: 'a', text }), /use one release for all steps/);
 });

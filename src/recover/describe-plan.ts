@@ -69,7 +69,7 @@ function describeAcrossShards({ restarts, empties }: Plan): readonly string[] {
   ];
 }
 
-function describeOpened({ opened = [] }: Plan): readonly string[] {
+function describeOpened({ opened }: Plan): readonly string[] {
   if (opened.length === 0) return [];
   return [
     '',

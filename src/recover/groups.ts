@@ -167,6 +167,7 @@ export function pendingChildrenOf({
       last: FIRST_ENTRY,
       settled: meta,
       created: [],
+      lastVersion: replica.lastVersion,
       ...(replica.awaiting && { awaiting: replica.awaiting }),
     };
     const survivor = { report, replica: child };

@@ -31,8 +31,8 @@ export interface ReplicaReport {
   readonly settled: ShardMeta;
   /** The shards that unapplied splits will create on this store. */
   readonly created: readonly ShardMeta[];
-  /** The version counter, which is 0 for Prophet's group. Older releases do not report it. */
-  readonly lastVersion?: number;
+  /** The version counter, which is 0 for Prophet's group. */
+  readonly lastVersion: number;
   /** The backup id, if the shard has finished a restore. */
   readonly restoredFrom?: string;
   /** The restore step that the shard still needs: `begin` if it was never written. */

@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import * as fc from 'fast-check';
-import { versionFloorAt } from '../lib/api/kv/version-floor.ts';
 import { compareBytes, EMPTY, type KeyRange, utf8, view } from '../lib/kernel/bytes.ts';
 import { MatrixError } from '../lib/kernel/errors.ts';
 import { PROPHET_SHARD } from '../lib/kernel/ids.ts';
@@ -52,7 +51,8 @@ function replica(storeId: number, written: Written): ReplicaReport {
   const { replicaId = 0 } = meta.replicas.find((one) => one.storeId === storeId) ?? {};
   const settled =
     written.settled === undefined ? meta : shard({ ...written, range: written.settled });
-  return { replicaId, meta, last: { term, index }, settled, created: written.created ?? [] };
+  const { created = [] } = written;
+  return { replicaId, meta, last: { term, index }, settled, created, lastVersion: 0 };
 }
 
 /** A node with its store and, unless said otherwise, the only member of Prophet that there is. */
@@ -71,6 +71,7 @@ function report(
     last: { term: 6, index: 10 },
     settled: lone,
     created: [],
+    lastVersion: 0,
   };
   const stores = [1, 2, 3, 4].map((id) => ({ id, name: `n${id}`, nonce: Uint8Array.of(id) }));
   return {
@@ -308,14 +309,6 @@ describe('inconsistent reports', () => {
     assert.throws(() => plan([report(1, []), other], 'n3 n4'), refusal(/different clusters/));
     assert.throws(() => plan([...good, report(2, [])], 'n3 n4'), refusal(/n2 has more than one/));
   });
-});
-
-test('the reports of an older release are assumed to have its versions', () => {
-  const firstVersion = (clusterId: string): number =>
-    plan([report(1, [{}], { clusterId })], 'n2 n3 n4').firstVersion;
-  assert.equal(firstVersion('demo'), versionFloorAt(NOW));
-  assert.equal(firstVersion('demo-recovered-3'), versionFloorAt(NOW));
-  assert.equal(firstVersion('demo-recovered-4'), 4 * 2 ** 45 + 5 * 2 ** 40);
 });
 
 test('each recovery skips further while an idle counter stays ahead of the clock', () => {

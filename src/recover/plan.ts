@@ -35,8 +35,8 @@ export interface Plan extends ShardPlan {
   readonly firstVersion: number;
   /** The backup id of a restore that any survivor has finished, and that all others finish too. */
   readonly restoredFrom?: string;
-  /** The shards that the plan opens to clients. Absent in the plan of an older release. */
-  readonly opened?: readonly OpenedShard[];
+  /** The shards that the plan opens to clients. */
+  readonly opened: readonly OpenedShard[];
   /** Absent for a cluster without keyspaces. */
   readonly keyspaces?: KeyspacePlan;
 }

@@ -133,7 +133,7 @@ function salvage(
     // These replicas lack the writes after the split. Zero voters make the plan warn of that.
     .flatMap((group) => group.others.map((newest) => ({ ...group, newest, votersLeft: 0 })))
     .filter(({ newest }) => newest.replica.absorbed === undefined)
-    .sort((a, b) => (b.newest.replica.lastVersion ?? 0) - (a.newest.replica.lastVersion ?? 0));
+    .sort((a, b) => b.newest.replica.lastVersion - a.newest.replica.lastVersion);
   const salvaged: Kept[] = [];
   let holes = unclaimed;
   const take = (group: Group): Kept => {

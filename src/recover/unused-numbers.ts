@@ -7,8 +7,6 @@ import type { NodeReport, ProphetReport } from './node-report.ts';
 
 /** Skips the ids that lost Prophet members may have allocated without any survivor's knowledge. */
 const ID_JUMP = 10_000;
-/** Older releases restarted the versions at this number times the number of recoveries. */
-const OLDER_VERSIONS_PER_RECOVERY = 2 ** 45;
 /** One second's growth of the version floor. A counter this close did not follow the clock. */
 const CLOSE_TO_FLOOR = 2 ** 22;
 /** More writes than the survivors of a shard can have missed. */
@@ -51,8 +49,7 @@ export function firstVersionOf(reports: readonly NodeReport[], now: number): num
   let recoveries = 0;
   for (const { clusterId, replicas } of reports) {
     recoveries = Math.max(recoveries, plansBehind(clusterId));
-    const assumed = recoveries * OLDER_VERSIONS_PER_RECOVERY;
-    for (const { lastVersion = assumed } of replicas) highest = Math.max(highest, lastVersion);
+    for (const { lastVersion } of replicas) highest = Math.max(highest, lastVersion);
   }
   const floor = versionFloorAt(now);
   const first = aboveLostWrites({ lastVersion: highest, floor });

@@ -5,10 +5,6 @@ import { test } from 'node:test';
 import { keyspaceOf } from '../../../src/lib/api/keyspace/keyspace-name.ts';
 import { revisionFloorAt } from '../../../src/lib/api/kv/version-floor.ts';
 import { compareBytes, EMPTY, rangeContains, utf8 } from '../../../src/lib/kernel/bytes.ts';
-import {
-  CATALOG_VERSION,
-  SUPPORTED_CLUSTER_VERSION,
-} from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
 import { isReserved } from '../../../src/lib/kernel/native-range.ts';
@@ -26,7 +22,6 @@ import { KeyspaceMachine } from '../../../src/node/features/etcd/state/keyspace-
 import { engineReader } from '../../../src/node/features/kv/testing/machine-harness.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
 import { applyPlan } from '../../../src/recover/apply.ts';
-import { decodeFile, encodeFile } from '../../../src/recover/checksummed-file.ts';
 import { collectReport } from '../../../src/recover/collect.ts';
 import { describePlan } from '../../../src/recover/describe-plan.ts';
 import { makePlan, type Plan, type PlanRequest } from '../../../src/recover/plan.ts';
@@ -52,12 +47,11 @@ function nameOf(meta: ShardMeta): string {
   return isReserved(meta.end) ? 'native' : '';
 }
 
-/** Before version 16, m is split off the last shard, then e off m, and t off the last shard. */
-async function start(supportedVersion = SUPPORTED_CLUSTER_VERSION) {
+async function start() {
   let recovered: Plan | undefined;
   const configOf = (name: string): Partial<NodeConfig> => {
     if (name === 'n4') return { roles: { isProphet: false, isData: false } };
-    if (recovered === undefined) return { supportedVersion };
+    if (recovered === undefined) return {};
     const members = recovered.prophet?.members ?? NODES;
     return {
       clusterId: recovered.decision.clusterId,
@@ -198,12 +192,10 @@ test('a keyspace that no survivor knows is created again above its lost revision
   await cluster.until(() => responses.some((one) => one.compactRevision > FLOOR), 'compacted');
 });
 
-for (const version of [CATALOG_VERSION - 1, CATALOG_VERSION])
-  test(`every choice of survivors gives each key a shard of its kind, at version ${version}`, () =>
-    checkEveryChoice(version));
+test('every choice of survivors gives each key a shard of its kind', checkEveryChoice);
 
-async function checkEveryChoice(version: number): Promise<void> {
-  const { beforeAll, beforeE, newest, current } = await start(version);
+async function checkEveryChoice(): Promise<void> {
+  const { beforeAll, beforeE, newest, current } = await start();
   const unapplied = [await withLogsOf(beforeAll, newest), await withLogsOf(beforeE, newest)];
   for (const [age, stale] of [undefined, beforeAll, beforeE, ...unapplied].entries()) {
     for (let choice = 0; choice < 2 ** SHARDS.length; choice += 1) {
@@ -286,16 +278,4 @@ test('a recovery opens no keyspace that was closed, and skips revisions above th
   assert.ok((loading?.revision ?? 0) > revision + 1_000_000);
   const again = await admin((keyspaces, limit) => keyspaces.create({ name: 'm' }, limit), 'n2');
   assert.deepEqual([again.keys, again.revision > FLOOR], [0, true]);
-});
-
-test('only the files of a cluster with keyspaces have a format that older releases reject', async () => {
-  const { beforeAll, beforeE } = await start();
-  const formats: unknown[] = [];
-  for (const n1 of [beforeAll, beforeE]) {
-    const plan = encodeFile('plan', await planFor({ n1 }));
-    const report = encodeFile('report', await collectReport(engineOf(n1)));
-    assert.equal('keyspaces' in decodeFile('plan', { name: 'a', text: plan }), n1 === beforeE);
-    formats.push(JSON.parse(plan).format, JSON.parse(report).format);
-  }
-  assert.deepEqual(formats, [1, 1, 3, 3]);
 });

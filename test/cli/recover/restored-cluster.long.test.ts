@@ -15,8 +15,7 @@ import { BACKUP, entriesOf, RestoreCluster } from '../../node/cluster/restore-cl
 
 const RESTORED_AT = Date.UTC(2026, 11, 1);
 const RECOVERED_AT = RESTORED_AT + 60_000;
-/** Where an older release put the versions after the k-th recovery. */
-const olderFloor = (recoveries: number): number => recoveries * 2 ** 45;
+const AHEAD_OF_CLOCK = 9 * 2 ** 45;
 
 async function restoring(versionFloor: number): Promise<RestoreCluster> {
   const cluster = await RestoreCluster.start();
@@ -58,13 +57,13 @@ async function recover(engine: MemoryEngine, edit = (plan: Plan) => plan): Promi
   return machines;
 }
 
-const olderPlan = (plan: Plan): Plan => ({ ...plan, firstVersion: olderFloor(1) });
+const withSlowClock = (plan: Plan): Plan => ({ ...plan, firstVersion: 2 ** 45 });
 
 for (const [name, floor, edit] of [
   ['a restored cluster', versionFloorAt(RESTORED_AT), undefined],
-  ['a restored cluster, with the plan of an older release', versionFloorAt(RESTORED_AT), olderPlan],
-  ['a cluster whose versions are ahead of the clock', olderFloor(9), undefined],
-  ['a cluster ahead of the clock, with the plan of an older release', olderFloor(9), olderPlan],
+  ['a restored cluster, with the plan of a slow clock', versionFloorAt(RESTORED_AT), withSlowClock],
+  ['a cluster whose versions are ahead of the clock', AHEAD_OF_CLOCK, undefined],
+  ['a cluster ahead of the clock, with the plan of a slow clock', AHEAD_OF_CLOCK, withSlowClock],
 ] as const) {
   test(`a recovery skips the versions of lost writes in ${name}`, async () => {
     const cluster = await restoring(floor);
