@@ -135,7 +135,7 @@ describe('pruneBackups()', () => {
   it('deletes no chunk while a manifest is unreadable', () =>
     inWorld(async (world) => {
       const names = await createSeveral(world, 3);
-      world.forgeManifest((text) => text.replace('"format":1', '"format":99'));
+      world.forgeManifest((text) => text.replace('"format":6', '"format":99'));
       const chunks = world.names('chunks/');
       const { kept, unreadable, chunksKeptBecause } = await world.prune({ graceMs: 0 });
       assert.deepEqual([namesOf(kept), namesOf(unreadable)], [[names[1]], [names[2]]]);

@@ -3,18 +3,13 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { TTL_MS_MAX } from '../api/kv/kv-limits.ts';
-import { EMPTY, utf8, view } from '../kernel/bytes.ts';
+import { EMPTY, utf8 } from '../kernel/bytes.ts';
 import { encodeEntries } from './api/entries.ts';
 import { EntryCursor } from './format/entry-cursor.ts';
-import { type BackupWorld, inWorld, KEY, keyAt } from './testing/backup-world.ts';
-
-function newestFormat(world: BackupWorld): string | undefined {
-  const { bytes } = world.object(world.names('backups/').at(-1));
-  return /"format":(\d+)/.exec(view(bytes).toString())?.[1];
-}
+import { inWorld, KEY, keyAt } from './testing/backup-world.ts';
 
 for (const key of [undefined, KEY]) {
-  it(`a backup ${key ? 'with' : 'without'} a key keeps TTLs, and only then has format 2`, () =>
+  it(`a backup ${key ? 'with' : 'without'} a key keeps TTLs`, () =>
     inWorld(
       async (world) => {
         for (const [index, ttlMs] of [
@@ -25,13 +20,8 @@ for (const key of [undefined, KEY]) {
           world.cluster.write(keyAt(index), utf8('expiring'), ttlMs);
         }
         await world.create();
-        assert.equal(newestFormat(world), '2');
         await world.verify();
         assert.deepEqual(await world.restored(), world.cluster.entries());
-
-        world.rewrite({ from: 0, to: 100 });
-        await world.create();
-        assert.equal(newestFormat(world), '1');
       },
       { key },
     ));

@@ -73,7 +73,7 @@ const FORGERIES: readonly (readonly [RegExp, string, RegExp])[] = [
   [/"keys":300/, '"keys":299', /"keys" is 299/],
   [/(firstKey.*?"sizeBytes":)\d+/, '$1999999999', /cannot have/],
   [/"takenAt":\d+/, '"takenAt":9000000000000000', /not a time/],
-  [/"format":1/, '"format":99', /has format 99.*newer mkv/],
+  [/"format":6/, '"format":99', /has format 99.*newer mkv/],
   [/"policy":/, '"policy"', /not valid JSON/],
 ];
 
@@ -96,7 +96,7 @@ describe('a backup', () => {
     inWorld(async (world) => {
       await world.create();
       const object = world.object(world.names('backups/')[0]);
-      object.bytes = Buffer.from(String(object.bytes).replace('"format":1', '"format":99'));
+      object.bytes = Buffer.from(String(object.bytes).replace('"format":6', '"format":99'));
       await assert.rejects(world.verify(), { reason: 'corrupt' });
     }));
 

@@ -53,7 +53,7 @@ test('a backup of one keyspace neither reads nor holds anything else', async () 
   const keyspaces = source.intercepted((method) => calls.add(method));
   const { backup } = await source.backUpOnly(['k'], { keyspaces, key: undefined });
   assert.deepEqual([backup.keys, backup.shards], [1, 0]);
-  assert.match(manifestText(backup.name), /"format":5,/);
+  assert.match(manifestText(backup.name), /"format":6,/);
   assert.doesNotMatch(manifestText(backup.name), /other/);
   await source.restoreOne({ as: 'copy', keyspaces, key: undefined });
   assert.deepEqual(await source.content('copy'), await source.content('k'));
@@ -71,7 +71,7 @@ test('each restore takes the newest backup that has what it needs', async () => 
   await assert.rejects(empty.restore({ name: ofK }), { text: /holds only keyspaces/ });
 
   const complete = await nameOf(source.backUp());
-  assert.match(manifestText(complete), /"format":3,/);
+  assert.match(manifestText(complete), /"format":6,/);
   const incomplete = await nameOf(source.backUp({ keyspaces: losingOther('status') }));
   const newest = await nameOf(source.backUpOnly(['k']));
   assert.equal(await defaultBackupName(context), incomplete);
@@ -93,7 +93,7 @@ test('a backup saves the other keyspaces if one is lost at any step', async () =
   for (const keyspaces of services) {
     const { backup } = await source.backUp({ keyspaces });
     assert.deepEqual([backup.keys, backup.missingKeyspaces], [2, ['other']]);
-    assert.match(manifestText(backup.name), /"format":5,/);
+    assert.match(manifestText(backup.name), /"format":6,/);
   }
   const recovered = await source.backUp({ keyspaces: surveying(source.intercepted(() => {})) });
   assert.deepEqual([recovered.backup.keys, recovered.backup.missingKeyspaces], [3, undefined]);

@@ -6,8 +6,6 @@
 //   "body":<an object, or the base64 of its encryption>}
 
 import { createHash } from 'node:crypto';
-import { hasRaisedLimits } from '../../api/keyspace/request-limits.ts';
-import { hasKeyspacePermission } from '../../auth/policy.ts';
 import { concatBytes, utf8, view } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import {
@@ -30,13 +28,9 @@ import { checkScope, idIn, readScope, type Scope, timeIn } from './manifest-scop
 import { manifestObject } from './object-names.ts';
 
 const FIRST_FORMAT = 1;
-/** Each backup gets the lowest format that it needs, so that older releases can read it. */
-const TTL_FORMAT = 2;
-const KEYSPACE_FORMAT = 3;
-const REQUEST_LIMITS_FORMAT = 4;
-const PARTIAL_FORMAT = 5;
-const USERS_FORMAT = 6;
-const CONTINUOUS_FORMAT = 7;
+/** The newest format that 0.2.0 reads. A backup has it if possible, to survive a rollback. */
+const ROLLBACK_FORMAT = 6;
+const NEWEST_FORMAT = 7;
 export const MANIFEST_BYTES_MAX = 256 * 2 ** 20;
 const ID_LINE_BYTES = idLine('0'.repeat(64)).length;
 const HEADER_LINE_BYTES_MAX = 4 * 2 ** 20;
@@ -105,15 +99,6 @@ export function summarizeKeyspace(keyspace: BackupKeyspace): KeyspaceSummary {
   return { name, revision, keys: entriesOf(chunks), leases: entriesOf(leaseChunks), sizeBytes };
 }
 
-/** Whether reading and restoring the backup needs a release that supports keyspaces. */
-export function usesKeyspaces({ keyspaces, policy }: ManifestBody): boolean {
-  return keyspaces.length > 0 || hasKeyspacePermission(policy.roles);
-}
-
-export function hasTtls(body: ManifestBody): boolean {
-  return chunksOf(body).some((chunk) => chunk.hasTtls);
-}
-
 export function encodeManifest(
   backup: Origin & ManifestBody,
   { key, random }: { readonly key: BackupKey | undefined; readonly random: Random },
@@ -154,8 +139,8 @@ export function decodeSummary(bytes: Uint8Array, name: string): BackupSummary {
     const headerLine = linesOf(bytes).headerLine.toString('utf8');
     const header = objectIn(jsonIn(`{${headerLine.replace(/,\n$/, '')}}`), 'header');
     const format = numberIn(header, 'format');
-    if (format > CONTINUOUS_FORMAT) {
-      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${CONTINUOUS_FORMAT}: use a newer mkv`;
+    if (format > NEWEST_FORMAT) {
+      const text = `Object ${object} has format ${format}, but this release reads only formats up to ${NEWEST_FORMAT}: use a newer mkv`;
       throw new BackupError(text, { reason: 'newer-format', object });
     }
     if (format < FIRST_FORMAT) throw new Error(`format ${format} does not exist`);
@@ -217,12 +202,8 @@ function formatOf(body: Origin & ManifestBody): number {
   const inherits = body.keyspaces.some(
     ({ config }) => config.clientAuthorities ?? config.restores ?? config.readOnly ?? config.owner,
   );
-  if (body.continuous !== undefined || inherits || body.policy.cutoffs) return CONTINUOUS_FORMAT;
-  if (body.keyspaces.some(({ config }) => config.users !== undefined)) return USERS_FORMAT;
-  if (body.onlyKeyspaces ?? body.missingKeyspaces) return PARTIAL_FORMAT;
-  if (body.keyspaces.some(({ config }) => hasRaisedLimits(config))) return REQUEST_LIMITS_FORMAT;
-  if (usesKeyspaces(body)) return KEYSPACE_FORMAT;
-  return hasTtls(body) ? TTL_FORMAT : FIRST_FORMAT;
+  const needsNewest = body.continuous !== undefined || inherits || body.policy.cutoffs;
+  return needsNewest ? NEWEST_FORMAT : ROLLBACK_FORMAT;
 }
 
 function idLine(id: string): string {

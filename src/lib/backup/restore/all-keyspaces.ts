@@ -1,16 +1,14 @@
 // The part of a complete restore that concerns keyspaces.
 
-import { DEFAULT_KEYSPACE } from '../../api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
 import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Advance, BackupContext } from '../context.ts';
-import { type Manifest, usesKeyspaces } from '../format/manifest.ts';
+import type { Manifest } from '../format/manifest.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import {
   conflictOf,
   createKeyspace,
-  findExisting,
   type Import,
   type ImportContext,
   listExisting,
@@ -35,9 +33,6 @@ export async function checkKeyspaces(
   { isResumed }: { readonly isResumed: boolean },
 ): Promise<void> {
   const imports = importsOf(job);
-  // The call checks that the cluster supports keyspaces.
-  if (imports.length > 0 || usesKeyspaces(job.manifest))
-    await findExisting(contextOf(job), imports[0]?.name ?? DEFAULT_KEYSPACE);
   if (isResumed && imports.length === 0) return;
   for (const existing of await listExisting(job)) {
     const own = imports.find(({ name }) => name === existing.name);

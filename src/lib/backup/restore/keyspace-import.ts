@@ -13,7 +13,7 @@ import {
 import { describeOversized, raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { aboveLostRevisions, revisionFloorAt, versionFloorAt } from '../../api/kv/version-floor.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
-import { MatrixError } from '../../kernel/errors.ts';
+import { hasCode, MatrixError } from '../../kernel/errors.ts';
 import { type Advance, type BackupContext, notify } from '../context.ts';
 import { type BackupSummary, entriesOf } from '../format/manifest.ts';
 import type { BackupKeyspace } from '../format/manifest-body.ts';
@@ -42,7 +42,6 @@ interface Counts {
   readonly leases: number;
 }
 
-/** Fails unless the cluster supports keyspaces. It waits briefly for the cluster version. */
 export function findExisting(
   context: ImportContext,
   name: string,
@@ -52,9 +51,8 @@ export function findExisting(
     call: (call) => context.keyspaces.status(name, call),
     patienceMs: CALL_TIMEOUT_MS,
   }).catch((error: unknown) => {
-    if (!(error instanceof MatrixError)) throw error;
-    if (error.code === 'NOT_FOUND') return undefined;
-    throw error.code === 'UNSUPPORTED' ? new MatrixError('PRECONDITION_FAILED', error.text) : error;
+    if (hasCode(error, 'NOT_FOUND')) return undefined;
+    throw error;
   });
 }
 

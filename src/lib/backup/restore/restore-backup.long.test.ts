@@ -145,7 +145,7 @@ describe('restoreBackup()', () => {
     inWorld(async (world) => {
       await world.create();
       await world.create();
-      world.forgeManifest((text) => text.replace('"format":1', '"format":99'));
+      world.forgeManifest((text) => text.replace('"format":6', '"format":99'));
       await assert.rejects(world.restored(), { reason: 'newer-format' });
     }));
 

@@ -7,12 +7,7 @@ import { type RestoreService, type RestoreStatus, SPLIT_KEYS_MAX } from '../api/
 import { withAdvice } from '../backup-error.ts';
 import { type BackupContext, startProgress } from '../context.ts';
 import { defaultBackupName } from '../default-backup.ts';
-import {
-  type BackupSummary,
-  chunksOfKeyspace,
-  hasTtls,
-  nativeChunksOf,
-} from '../format/manifest.ts';
+import { type BackupSummary, chunksOfKeyspace, nativeChunksOf } from '../format/manifest.ts';
 import { listBackups } from '../list-backups.ts';
 import { checkPresent } from '../location/chunks.ts';
 import { requireWholeCluster } from '../location/manifests.ts';
@@ -183,7 +178,7 @@ async function fill(
   await callWithRetries(job, {
     action: 'begin the restore',
     timeoutMs: ALL_SHARDS_TIMEOUT_MS,
-    call: (call) => restore.begin({ backupId, versionFloor, hasTtls: hasTtls(manifest) }, call),
+    call: (call) => restore.begin({ backupId, versionFloor }, call),
   });
   // Creates the keyspaces first, to reserve their names before the long load begins.
   await createKeyspaces(job);
