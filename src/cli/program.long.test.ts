@@ -42,12 +42,14 @@ function respond(status: number, body: unknown): void {
   };
 }
 
+const VOTER = { name: 'node0', address: 'h:1', id: 1, state: 'voter', isUp: true };
 const CLUSTER = {
   clusterId: 'c1',
   version: '0.1.0',
   bootstrapped: true,
   maxReplicas: 3,
-  prophet: { leader: 'node0', term: 2, members: [{ name: 'node0', address: 'h:1' }] },
+  prophet: { leader: 'node0', term: 2, members: [VOTER] },
+  clusterVersion: 17,
   stores: 4,
   storesUp: 4,
   shards: 1,
@@ -89,7 +91,7 @@ test('status is not healthy while the cluster is closed for a restore, or may be
     [504, { code: 'TIMEOUT', error: 'Shard 1 is slow' }, /may be closed .*Shard 1 is slow/],
     [200, { state: 'empty' }],
     [200, { state: 'restored', backupId: 'b', awaited: true }],
-    [404, { code: 'NOT_FOUND', error: 'An older node lacks the route' }],
+    [404, { code: 'NOT_FOUND', error: 'A proxy hides the route' }],
   ];
   for (const [status, restore, problem] of cases) {
     serveCluster(CLUSTER, STORE);
@@ -175,13 +177,6 @@ test('status and stores report corrupt replicas and what happens to them', async
   assert.match(out, /- the Prophet member on store 4 .* cannot be replaced: it has no majority$/m);
   assert.match(out, /- 1 more corrupt replica$/m);
   assert.match((await mkv(['stores'])).notes, /node3 has 3 corrupt replicas out of service/);
-  // Nodes of older releases say nothing about it.
-  serveCluster(
-    { ...CLUSTER, damagedReplicas: undefined },
-    { ...STORE, damagedReplicas: undefined },
-  );
-  assert.equal((await mkv(['status'])).code, 0);
-  assert.equal((await mkv(['stores'])).code, 0);
 });
 
 test('status uses the singular for one replica and one store', async () => {
@@ -252,13 +247,12 @@ test('a name resolves to the current store, not to a removed one with the same n
   assert.equal(seen.at(-1), 'POST /v1/stores/3/drain');
 });
 
-const VOTER = { name: 'node0', address: 'h:1', id: 1, state: 'voter', isUp: true };
 const LOST = { name: 'node1', address: 'h:2', id: 2, state: 'voter', isUp: false };
 const SUCCESSOR = { name: 'node1', address: 'h:2', id: 9, state: 'pending' };
 
 function clusterWith(members: readonly object[]): object {
   const prophet = { ...CLUSTER.prophet, members };
-  return { ...CLUSTER, prophet, clusterVersion: 2, clusterVersionBlockedBy: '' };
+  return { ...CLUSTER, prophet, clusterVersion: 18, clusterVersionBlockedBy: '' };
 }
 
 /** Each read gets the next list of members, and the last one stays. */
@@ -282,31 +276,17 @@ test('status warns of a limit, and still reports a healthy cluster', async () =>
 
 test('status shows the cluster version, and members that do not vote', async () => {
   serveCluster(CLUSTER, STORE);
-  assert.match((await mkv(['status'])).out, /^Prophet: +node0; leader node0\nVersion: .* 1$/m);
-  const blocked = { clusterVersion: 1, clusterVersionBlockedBy: 'node2 runs an older release' };
+  assert.match((await mkv(['status'])).out, /^Prophet: +node0; leader node0\nVersion: .* 17$/m);
+  const blocked = { clusterVersionBlockedBy: 'node2 runs an older release' };
   serveCluster({ ...CLUSTER, ...blocked }, STORE);
   const upgrading = await mkv(['status']);
   assert.equal(upgrading.code, 0);
-  assert.match(upgrading.out, /cluster version 1; not raised yet: node2 runs an older release$/m);
+  assert.match(upgrading.out, /cluster version 17; not raised yet: node2 runs an older release$/m);
   serveCluster(clusterWith([VOTER, SUCCESSOR]), STORE);
   const { code, out } = await mkv(['status']);
   assert.equal(code, 3);
   assert.match(out, /- Prophet member node1 is waiting for its node$/m);
-  assert.match(out, /^Prophet: +node0, node1 \(pending\); leader node0\nVersion: .* 2$/m);
-});
-
-test('prophet lists the members of an older release, and does not try to change them', async () => {
-  serveCluster(CLUSTER, STORE);
-  assert.match((await mkv(['prophet'])).out, /^- +node0 +h:1 +voter \(leader\) +-$/m);
-  for (const args of [
-    ['add', 'node1', 'h:2'],
-    ['remove', 'node0'],
-  ]) {
-    const { code, notes } = await mkv(['prophet', ...args]);
-    assert.equal(code, 5);
-    assert.match(notes, /upgrade all nodes/);
-  }
-  assert.ok(seen.every((request) => request === 'GET /v1/cluster'));
+  assert.match(out, /^Prophet: +node0, node1 \(pending\); leader node0\nVersion: .* 18$/m);
 });
 
 test('prophet replace retries a lost request with the id that it read first', async () => {

@@ -32,7 +32,7 @@ export interface Lock extends AsyncDisposable {
   /**
    * Changes the value of the key and keeps the lock. Rejects with the reason of `signal` if the
    * lock is lost. Concurrent calls take turns. A batch with `check` that overlaps the call may be
-   * rejected although the lock is held. Needs cluster version 10.
+   * rejected although the lock is held.
    */
   proclaim(value: Bytes, options?: CallOptions): Promise<void>;
   /** Deletes the key, unless it belongs to another holder by now. Idempotent. */

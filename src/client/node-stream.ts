@@ -312,8 +312,7 @@ export class NodeStream implements LinkEvents<OperateResponse> {
     } else if (id !== NO_CALL) {
       this.#calls.reject(id, fromErrorMessage(result.value));
     } else if (result.value.code !== 'UNSUPPORTED') {
-      // The node may accept the token later. UNSUPPORTED is the response to a ping, or comes from a
-      // release that has no users.
+      // The node may accept the token later. UNSUPPORTED is the response to a ping.
       this.#sentToken = undefined;
     }
   }

@@ -210,7 +210,7 @@ export class Nodes {
     this.#streams.set(address, spare);
     if (old === undefined) this.#spares.delete(address);
     else this.#spares.set(address, old);
-    // Drain the old stream, because it may only be slow: gRPC and older nodes report no progress.
+    // Drain the old stream, because it may only be slow: gRPC reports no progress.
     old?.drain();
   }
 

@@ -2,8 +2,8 @@
 
 import { type ErrorCode, hasCode, MatrixError } from '../lib/kernel/errors.ts';
 
-/** The range is too wide for a snapshot, the cluster is too old for one, or it was lost. */
-const SNAPSHOT_FAILURES: readonly ErrorCode[] = ['TOO_LARGE', 'UNSUPPORTED', 'SNAPSHOT_GONE'];
+/** The range is too wide for a snapshot, or the snapshot was lost. */
+const SNAPSHOT_FAILURES: readonly ErrorCode[] = ['TOO_LARGE', 'SNAPSHOT_GONE'];
 
 export function withOptOut(error: unknown, option: string): unknown {
   if (!(error instanceof MatrixError)) return error;

@@ -8,7 +8,7 @@ import {
   readTooLarge,
 } from '../lib/api/kv/reads.ts';
 import { EMPTY } from '../lib/kernel/bytes.ts';
-import { hasCode, MatrixError } from '../lib/kernel/errors.ts';
+import { hasCode } from '../lib/kernel/errors.ts';
 import { fromGetResponse, fromScanResponse } from '../lib/wire/protobuf/kv-codec.ts';
 import { Item } from './item.ts';
 import { type TypedRequest, unexpected } from './requests.ts';
@@ -71,9 +71,4 @@ export async function readPage(read: Read, scan: ScanRequest): Promise<ScanResul
 
 export function toItem(key: Uint8Array, result: GetResult): Item | undefined {
   return result.found ? new Item({ ...result, key }) : undefined;
-}
-
-/** Whether the cluster cannot serve the request as one read, but may serve it in parts. */
-export function needsFallback(error: unknown): boolean {
-  return error instanceof MatrixError && ['UNSUPPORTED', 'TOO_LARGE'].includes(error.code);
 }

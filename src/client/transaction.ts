@@ -12,7 +12,7 @@ import {
 } from '../lib/api/kv/reads.ts';
 import { compareBytes, EMPTY, rangeContains, toMapKey } from '../lib/kernel/bytes.ts';
 import { type Clock, sleep, type Timer } from '../lib/kernel/clock.ts';
-import { invalid, MatrixError } from '../lib/kernel/errors.ts';
+import { hasCode, invalid, MatrixError } from '../lib/kernel/errors.ts';
 import { unlessAborted } from '../lib/kernel/promised.ts';
 import type { Random } from '../lib/kernel/random.ts';
 import { nextBackoffMs } from '../lib/retry/backoff.ts';
@@ -30,7 +30,7 @@ import {
 } from './item.ts';
 import { deadlineAfter } from './limits.ts';
 import { ReadSet, type View } from './read-set.ts';
-import { needsFallback, readRequest } from './reads.ts';
+import { readRequest } from './reads.ts';
 import { commitRequest, getRequest } from './requests.ts';
 import type { ReadSnapshotPorts } from './snapshot.ts';
 import { abortedBy } from './task.ts';
@@ -132,7 +132,7 @@ class TransactionCalls {
     return new ReadSet({ get, read: (request) => this.#read(request), pageItems, view });
   }
 
-  /** Reads at one point in time; undefined if the cluster cannot. By default, releases holds. */
+  /** Reads at one point in time; undefined if that is too large. By default, releases holds. */
   async view(request: ReadRequest): Promise<View | undefined> {
     try {
       return {
@@ -140,7 +140,7 @@ class TransactionCalls {
         result: await this.#read({ ...request, noWait: request.ranges.length === 0 }),
       };
     } catch (error) {
-      if (needsFallback(error)) return undefined;
+      if (hasCode(error, 'TOO_LARGE')) return undefined;
       throw error;
     }
   }

@@ -16,7 +16,6 @@ import {
 } from '../../lib/api/admin/auth.ts';
 import type { Policy, Role, User } from '../../lib/auth/policy.ts';
 import { hasOwnRole, type UserGrants } from '../../lib/auth/user-changes.ts';
-import { hasCode } from '../../lib/kernel/errors.ts';
 import { booleanIn } from '../../lib/kernel/json-reader.ts';
 import { checked, type JsonOf, listOf, type Shape } from '../../lib/kernel/json-shape.ts';
 import { type CommandContext, callerOf, type GlobalOptions } from '../command-context.ts';
@@ -80,11 +79,7 @@ export class AuthApi {
   /** Also deletes the user's own role. */
   deleteUser(name: string, policy: Policy): Promise<ChangeResult> {
     if (!hasOwnRole(policy, name)) return this.delete('users', name);
-    return this.#change(`users/${encodeURIComponent(name)}?ownRole=true`).catch(async (error) => {
-      if (!isUnknownField(error)) throw error;
-      await this.delete('roles', name);
-      return this.delete('users', name);
-    });
+    return this.#change(`users/${encodeURIComponent(name)}?ownRole=true`);
   }
 
   revokeFromUser(grants: UserGrants): Promise<ChangeResult> {
@@ -92,11 +87,7 @@ export class AuthApi {
     if (permissions.length === 0) return this.changeUser('revoke', grants);
     if (roles.length === 0) return this.changeRole('revoke', grants);
     const body = { roles, permissions: permissions.map(permissionToJson) };
-    return this.#change(`users/${encodeURIComponent(name)}/revoke`, body).catch(async (error) => {
-      if (!isUnknownField(error)) throw error;
-      await this.changeRole('revoke', grants);
-      return this.changeUser('revoke', grants);
-    });
+    return this.#change(`users/${encodeURIComponent(name)}/revoke`, body);
   }
 
   changeUser(action: Action, { name, roles }: User): Promise<ChangeResult> {
@@ -137,9 +128,4 @@ export class AuthApi {
     if (body === undefined) return callJson(this.#caller, { ...request, method: 'DELETE' });
     return callJson(this.#caller, { ...request, method: 'POST', body: JSON.stringify(body) });
   }
-}
-
-/** Detects an older node, which cannot change a user and its role in one request. */
-function isUnknownField(error: unknown): boolean {
-  return hasCode(error, 'INVALID_ARGUMENT');
 }

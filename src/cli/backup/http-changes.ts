@@ -12,18 +12,13 @@ import type { Clock } from '../../lib/kernel/clock.ts';
 import { checked } from '../../lib/kernel/json-shape.ts';
 import { decode, decodeJson } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
-import { explainMissingRoute } from '../http/http-attempt.ts';
 import { stickyCaller } from '../http/http-caller.ts';
-
-const OLDER_RELEASE = 'The node is too old for backups of single keyspaces: upgrade it first';
 
 /** Deadlines are times on `clock`. */
 export function httpChangeService(target: Target, clock: Pick<Clock, 'now'>): ChangeService {
   const send = stickyCaller(target, clock);
   const get = (name: string, route: string, limit: WaitLimit): Promise<Uint8Array> =>
-    send({ method: 'GET', path: `/v1/keyspaces/${checkKeyspaceName(name)}/${route}` }, limit).catch(
-      explainMissingRoute('UNSUPPORTED', OLDER_RELEASE),
-    );
+    send({ method: 'GET', path: `/v1/keyspaces/${checkKeyspaceName(name)}/${route}` }, limit);
   return {
     identify: async (name, limit) => {
       const body = await get(name, 'cluster', limit);

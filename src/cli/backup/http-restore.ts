@@ -23,10 +23,8 @@ export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): R
   return {
     status: async (options) =>
       decode(await call({ method: 'GET', path: '/v1/restore' }, options), readStatus),
-    begin: ({ backupId, versionFloor, hasTtls }, options) => {
-      const body = JSON.stringify({ versionFloor, ...(hasTtls && { hasTtls }) });
-      return post(pathOf('begin', backupId), body, options).catch(explainOlderNode);
-    },
+    begin: ({ backupId, versionFloor }, options) =>
+      post(pathOf('begin', backupId), JSON.stringify({ versionFloor }), options),
     split: (backupId, keys, options) => {
       const items = keys.map((key) => ({ key: toBase64(key), encoding: 'base64' }));
       return post(pathOf('split', backupId), JSON.stringify({ keys: items }), options);
@@ -41,14 +39,6 @@ export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): R
       post(pathOf('policy', backupId), JSON.stringify(policyToJson(policy)), options),
     finish: (backupId, options) => post(pathOf('finish', backupId), '', options),
   };
-}
-
-function explainOlderNode(error: unknown): never {
-  if (!(error instanceof MatrixError) || !error.text.includes('Unknown field "hasTtls"'))
-    throw error;
-  const text =
-    'The backup has keys with a TTL, but the node runs an older release: upgrade all nodes first';
-  throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
 }
 
 function pathOf(step: string, backupId: string): string {

@@ -67,13 +67,6 @@ test('a failed attempt is not repeated on another node, which would pause writes
   assert.deepEqual([first.calls.length, second.calls.length], [1, 1]);
 });
 
-test('a node without the route is reported as an older release', async () => {
-  const { url } = await startNode();
-  const client = httpSnapshotService({ endpoints: [`${url}/older`] });
-  const rejection = { code: 'PRECONDITION_FAILED', text: /older release/ };
-  await assert.rejects(client.create(REQUEST, soon()), rejection);
-});
-
 test('the routes reject invalid input before it reaches the service', async () => {
   const { fetch, calls } = await startNode();
   const cases = [

@@ -3,7 +3,6 @@
 import type { Restore } from '../../lib/api/admin/activity.ts';
 import { type Cluster, type ListedStore, quotasOf } from '../../lib/api/admin/cluster.ts';
 import { describeFull, type FullKeyspace } from '../../lib/api/keyspace/keyspace-fullness.ts';
-import { FIRST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { describeUsed, rejectsWrites } from '../../lib/kernel/cluster/disk-level.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import { membersOf } from '../http/listed-members.ts';
@@ -55,7 +54,7 @@ export function findProblems(cluster: Cluster, stores: readonly ListedStore[]): 
   return [...problems, ...describeCorruption(cluster, stores)];
 }
 
-/** Formats the ids as ` (5, 7, ...)`. Older releases report only a count. */
+/** Formats the ids as ` (5, 7, ...)`. */
 function describeShardIds(cluster: Cluster): string {
   const ids = cluster.underReplicatedShardIds ?? [];
   if (ids.length === 0) return '';
@@ -77,7 +76,7 @@ function describeCorruption(cluster: Cluster, stores: readonly ListedStore[]): r
   return more > 0 ? [...texts, `${counted(more, 'more corrupt replica')}`] : texts;
 }
 
-/** For example `91 % full`. Older releases do not report disk usage. */
+/** For example `91 % full`. */
 export function describeDisk(store: ListedStore): string {
   const { diskLevel: level, capacityBytes = 0, freeBytes = 0 } = store;
   if (level === undefined || capacityBytes === 0) return '';
@@ -100,9 +99,8 @@ function describeStores(cluster: Cluster, stores: readonly ListedStore[]): strin
   return `${text}; ${names.join(', ')}${more} ${unreachable.length === 1 ? 'is' : 'are'} unreachable`;
 }
 
-/** Older releases report no cluster version, and run only in clusters of the first version. */
 function describeClusterVersion(cluster: Cluster): string {
-  const text = `cluster version ${cluster.clusterVersion ?? FIRST_CLUSTER_VERSION}`;
+  const text = `cluster version ${cluster.clusterVersion ?? 'unknown'}`;
   const blockedBy = cluster.clusterVersionBlockedBy ?? '';
   return blockedBy === '' ? text : `${text}; not raised yet: ${blockedBy}`;
 }
@@ -130,7 +128,7 @@ export interface ClusterStatus {
   readonly fullKeyspaces?: readonly FullKeyspace[] | undefined;
   /** The TLS warning of the node that responded. It does not make the cluster unhealthy. */
   readonly tlsWarning?: string | undefined;
-  /** Absent if the node runs an older release. */
+  /** Absent if the request for it failed. */
   readonly security?: SecurityStatus | undefined;
   readonly restore?: Restore | undefined;
 }

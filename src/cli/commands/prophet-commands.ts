@@ -3,6 +3,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { Cluster } from '../../lib/api/admin/cluster.ts';
+import { must } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
@@ -99,7 +100,6 @@ async function runAdd(
   const api = await apiOf(options, context);
   const cluster = await api.cluster();
   const members = membersOf(cluster);
-  if (members.some(({ id }) => id === undefined)) throw olderRelease();
   const address = await api
     .addMember({ name, address: given, force: options.force === true })
     .catch((error: unknown) => rethrowWithLocalRemedy(error, cluster));
@@ -148,14 +148,18 @@ async function runRetire(
   const api = await apiOf(options, context);
   const cluster = await api.cluster();
   const { id, state } = findMember(membersOf(cluster), name);
-  if (id === undefined) throw olderRelease();
   if (action === 'replace' && state === 'leaving') {
     throw new CliError('notFound', `${name} is being removed: add it again afterwards`);
   }
   // A pending member already waits for an empty disk, as after an earlier `replace`.
   if (action === 'remove' || state !== 'pending') {
     await api
-      .retireMember({ action, name, id, force: options.force === true })
+      .retireMember({
+        action,
+        name,
+        id: must(id, 'A member has an id'),
+        force: options.force === true,
+      })
       .catch((error: unknown) => rethrowWithLocalRemedy(error, cluster));
   }
   const members = await waitUntilLeft(api, { name, timeoutMs: options.timeout });
@@ -217,9 +221,4 @@ function rethrowWithLocalRemedy(error: unknown, cluster: Cluster): never {
     'start a second cluster. Stop the local cluster, set "join": true at the top level of its ' +
     'cluster.json, start it again and retry';
   throw new MatrixError(code, text, { retry, outcome, cause: error });
-}
-
-function olderRelease(): CliError {
-  const text = "The node runs a release that cannot change Prophet's members: upgrade all nodes";
-  return new CliError('failed', text, 'UNSUPPORTED');
 }

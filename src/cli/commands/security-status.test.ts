@@ -12,13 +12,13 @@ function summarize(nodes: readonly object[], unreachable: readonly string[] = []
   return summarizeSecurity(checked({ revision: 7, nodes: named, unreachable }, STATUS));
 }
 
-test('nodes that agree cause no warning, even next to an older release', () => {
+test('nodes that agree cause no warning', () => {
   const [on, off] = [
     { tls: 'require', authentication: 'on', warnings: [], tlsWarnings: [] },
     { tls: 'off', authentication: 'off', warnings: [], tlsWarnings: [] },
   ];
   assert.deepEqual(summarize([PROTECTED, PROTECTED]), on);
-  assert.deepEqual(summarize([PLAIN, { ...PLAIN, tlsMode: 'unknown' }], ['n2']), off);
+  assert.deepEqual(summarize([PLAIN, PLAIN], ['n2']), off);
 });
 
 test('the warnings name the nodes that differ, lag or do not respond', () => {

@@ -18,9 +18,7 @@ const NAMES_MAX = 4;
 
 export function summarizeSecurity(status: AuthStatus): SecurityStatus {
   const { nodes, unreachable, revision: latest = 0 } = status;
-  // Nodes of older releases do not report their TLS mode.
-  const reporting = nodes.filter(({ tlsMode }) => tlsMode !== 'unknown');
-  const tls = groupNames(reporting, (node) => node.tlsMode);
+  const tls = groupNames(nodes, (node) => node.tlsMode);
   const auth = groupNames(nodes, (node) => (node.authEnabled ? 'on' : 'off'));
   const outdated = namesOf(nodes.filter((one) => one.authEnabled && (one.revision ?? 0) < latest));
   const warnings: string[] = [];

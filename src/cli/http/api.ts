@@ -53,8 +53,8 @@ export class Api {
   }
 
   /**
-   * Undefined if the cluster does not support restores. Throws if the shards do not respond in
-   * time, because a restore that keeps them busy must not go unnoticed.
+   * Undefined if a proxy does not expose the path. Throws if the shards do not respond in time,
+   * because a restore that keeps them busy must not go unnoticed.
    */
   async restoreStatus(): Promise<Restore | undefined> {
     try {
@@ -70,7 +70,7 @@ export class Api {
     return this.#followUp('/v1/restore', RESTORE);
   }
 
-  /** Undefined after any failure, because an older release or a proxy may lack `/v1/stats`. */
+  /** Undefined after any failure, because a proxy may not expose `/v1/stats`. */
   keyspaceUsage(): Promise<JsonOf<typeof USAGE> | undefined> {
     return this.#get('/v1/stats', USAGE).catch(() => undefined);
   }

@@ -82,14 +82,6 @@ export async function attempt(
   return { error, isSent: true, mayRetry: error.retry !== 'no' && isHarmless, isFromNode };
 }
 
-/** Returns a `catch` handler that explains the "No such path" error of an older node. */
-export function explainMissingRoute(code: ErrorCode, text: string): (error: unknown) => never {
-  return (error) => {
-    if (!(error instanceof MatrixError) || !error.text.startsWith('No such path')) throw error;
-    throw new MatrixError(code, text, { cause: error });
-  };
-}
-
 function translateFailure(
   error: unknown,
   { endpoint, isRead, timeoutMs }: Omit<Attempt, 'totalMs'> & { readonly isRead: boolean },

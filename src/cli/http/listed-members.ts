@@ -1,4 +1,4 @@
-// Prophet's members as `GET /v1/cluster` lists them, from nodes of this or an older release.
+// Prophet's members as `GET /v1/cluster` lists them.
 
 import type { Cluster, Member } from '../../lib/api/admin/cluster.ts';
 

@@ -21,13 +21,10 @@ import { MatrixError } from '../../lib/kernel/errors.ts';
 import { objectsIn, stringIn } from '../../lib/kernel/json-reader.ts';
 import { decode, decodeJson, percentEncoded } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
-import { type ApiRequest, explainMissingRoute } from '../http/http-attempt.ts';
 import { stickyCaller } from '../http/http-caller.ts';
 
 const PATH = '/v1/keyspaces';
 const IDEMPOTENT_POST = { method: 'POST', isIdempotent: true } as const;
-const OLDER_RELEASE =
-  'The cluster is too old for keyspaces: a node runs an older release; upgrade all nodes first';
 const NO_INHERITANCE =
   'Restoring client authorities or the read-only mode needs cluster version 18: upgrade all nodes first';
 
@@ -36,31 +33,16 @@ export function httpKeyspaceService(
   target: Target,
   clock: Pick<Clock, 'now'> = new SystemClock(),
 ): KeyspaceService {
-  const send = stickyCaller(target, clock);
-  const call = (request: ApiRequest, limit: WaitLimit): Promise<Uint8Array> =>
-    send(request, limit).catch(explainMissingRoute('UNSUPPORTED', OLDER_RELEASE));
+  const call = stickyCaller(target, clock);
   const get = (path: string, limit: WaitLimit): Promise<Uint8Array> =>
     call({ method: 'GET', path }, limit);
   const service: KeyspaceService = {
     list: async (limit) => {
-      try {
-        const body = await get(PATH, limit);
-        return decodeJson(body, (json) => objectsIn(json, 'keyspaces').map(readKeyspaceStatus));
-      } catch (error) {
-        // A cluster cannot have keyspaces while any node runs a release without them.
-        if (error instanceof MatrixError && error.text === OLDER_RELEASE) return [];
-        throw error;
-      }
+      const body = await get(PATH, limit);
+      return decodeJson(body, (json) => objectsIn(json, 'keyspaces').map(readKeyspaceStatus));
     },
-    survey: async (limit) => {
-      try {
-        return decodeJson(await get(`${PATH}?partial=true`, limit), readKeyspaceSurvey);
-      } catch (error) {
-        const { text } = MatrixError.from(error);
-        if (text !== OLDER_RELEASE && !text.startsWith('Unknown parameter')) throw error;
-        return { keyspaces: await service.list(limit), unavailable: [] };
-      }
-    },
+    survey: async (limit) =>
+      decodeJson(await get(`${PATH}?partial=true`, limit), readKeyspaceSurvey),
     status: async (name, limit) => statusOf(await get(pathOf(name), limit)),
     create: async (request, limit) => {
       const { name, from, replace, restores, clientAuthorities, readOnly, owner, ...settings } =
@@ -115,12 +97,7 @@ export function httpKeyspaceService(
       const body = await get(`${pathOf(name)}/leases`, limit);
       return decode(() => decodeKeyspaceLeases(body));
     },
-    // No keyspace can have users while any node lacks this route.
-    users: (name, limit) =>
-      get(`${pathOf(name)}/users`, limit).catch((error: unknown) => {
-        if (error instanceof MatrixError && error.text === OLDER_RELEASE) return EMPTY;
-        throw error;
-      }),
+    users: (name, limit) => get(`${pathOf(name)}/users`, limit),
     authorities: async (name, limit) => {
       const body = await get(`${pathOf(name)}/authorities`, limit);
       return decodeJson(body, (json) => stringIn(json, 'clientAuthorities'));
@@ -144,15 +121,6 @@ export function httpKeyspaceService(
       await call({ ...IDEMPOTENT_POST, path }, limit);
     },
     open: async ({ name, source, users = EMPTY }, limit) => {
-      // An older node would ignore the body, and open the keyspace unprotected.
-      if (users.length > 0)
-        await get(`${pathOf(name)}/users`, limit).catch((error: unknown) => {
-          if (!(error instanceof MatrixError) || error.text !== OLDER_RELEASE) return;
-          throw new MatrixError(
-            'UNSUPPORTED',
-            'The users of a keyspace need cluster version 17: upgrade all nodes first',
-          );
-        });
       const path = `${pathOf(name)}/open?source=${encodeURIComponent(source)}`;
       await call({ ...IDEMPOTENT_POST, path, ...(users.length > 0 && { body: users }) }, limit);
     },

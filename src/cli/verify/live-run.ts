@@ -55,7 +55,6 @@ export async function verifyLive(request: LiveRequest, ports: LivePorts): Promis
     kv = await nodes.connect();
     if (request.historyPath !== undefined) history = await HistoryOutput.open(request.historyPath);
     await checkPermissions(kv, prefixOf(runId));
-    if (request.workloads.includes('counter')) await checkHasUpdates(kv, prefixOf(runId));
     const outcome = await new LiveRun({ request, ports, nodes, kv, runId, history }).run();
     await history?.close();
     return { ...outcome, historyFailure: history?.failure };
@@ -72,17 +71,6 @@ async function checkPermissions(kv: Client, prefix: string): Promise<void> {
     const { code, text } = MatrixError.from(result.reason);
     if (code !== 'PERMISSION_DENIED') continue;
     throw new MatrixError(code, `${text}. A run needs monitor, and read and write on mkv-verify/`);
-  }
-}
-
-/** Fails early if the cluster is too old for increments and touches. Touches an absent key. */
-async function checkHasUpdates(kv: Client, key: string): Promise<void> {
-  try {
-    await kv.touch(key, { ttlMs: null, timeoutMs: CALL_MS_MAX });
-  } catch (error) {
-    const { code, text } = MatrixError.from(error);
-    if (code !== 'UNSUPPORTED') return;
-    throw new MatrixError(code, `${text}. The counter workload needs increments and touches`);
   }
 }
 

@@ -9,7 +9,7 @@ import type { ClusterSnapshot } from '../../../src/lib/backup/api/snapshot-servi
 import { keyAfter, utf8, view } from '../../../src/lib/kernel/bytes.ts';
 import { checkLoad } from '../../../src/node/features/backup/restore/restore-checks.ts';
 import { ENTRY_BYTES_CEILING } from '../../../src/node/server/limits.ts';
-import { BACKUP, entriesOf, FLOOR, RestoreCluster } from '../../node/cluster/restore-cluster.ts';
+import { RestoreCluster } from '../../node/cluster/restore-cluster.ts';
 import { SnapshotCluster } from '../../node/cluster/snapshot-cluster.ts';
 
 const HOUR_MS = 3_600_000;
@@ -131,21 +131,6 @@ test('a restored key expires only after the restore has finished', async () => {
   assert.deepEqual(await get('short'), { found: false });
   const long = await get('long');
   assert.equal(long.found && Math.round((long.ttlMs ?? 0) / HOUR_MS), 1);
-});
-
-test('a cluster below version 6 rejects TTLs before it changes, and restores other keys', async () => {
-  const cluster = await RestoreCluster.start(3, { configOf: () => ({ supportedVersion: 5 }) });
-  const blocked = { code: 'PRECONDITION_FAILED', text: /TTL needs cluster version 6/ };
-  const request = { backupId: BACKUP, versionFloor: FLOOR, hasTtls: true };
-  await assert.rejects(
-    cluster.call(({ restore }, at) => restore.begin(request, at)),
-    blocked,
-  );
-  assert.deepEqual(await cluster.status(), { state: 'empty' });
-  await cluster.begin();
-  await assert.rejects(cluster.load(EXPIRING), blocked);
-  await cluster.load(entriesOf('permanent'));
-  assert.equal(await cluster.count(), 1);
 });
 
 test('the largest entry with a TTL fits into a load', () => {

@@ -3,12 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { CATALOG_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
-import { call } from '../../harness/http-calls.ts';
 import { MKV, mkv } from '../../harness/local-cluster.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
-import { until } from '../../harness/until.ts';
 
 /** The content of one file or folder, as the system's tar reads it. */
 const read = (archive: Buffer, path = '') =>
@@ -68,11 +65,6 @@ test('mkv debug bundle names a keyspace that is unavailable', async (t) => {
   await nodes.untilReady([0, 1], 60_000);
   const endpoint = ['-e', nodes.url(0)];
   assert.equal((await mkv(...endpoint, 'keyspace', 'create', 'lost')).code, 0);
-  // Before cluster version 16, the list of keyspaces needs their shards.
-  await until({ what: 'the version is raised', withinMs: 60_000 }, async () => {
-    const { clusterVersion } = JSON.parse((await call(`${nodes.url(0)}/v1/cluster`)).body);
-    return clusterVersion >= CATALOG_VERSION ? '' : `it is ${clusterVersion}`;
-  });
   await nodes.kill(1);
   const args = [MKV, ...endpoint, 'debug', 'bundle', '-', '--timeout', '5s'];
   const archive = execFileSync(process.execPath, args, { stdio: 'pipe' });

@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, describe, test } from 'node:test';
 import { runProgram } from '../../../src/cli/program.ts';
-import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { isObject } from '../../../src/lib/kernel/json-reader.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
 import { WORKLOAD_NAMES } from '../../../src/lib/verify/invariants/workload-names.ts';
@@ -246,14 +245,6 @@ describe('when verification is impossible', () => {
     } finally {
       clearInterval(failing);
     }
-  });
-
-  test('a cluster without increments: the counter workload says so, and does not start', async () => {
-    const { url, kv } = await startNode();
-    kv.failure = new MatrixError('UNSUPPORTED', 'A touch needs cluster version 10');
-    const { code, notes } = await verify('-e', url, '--workload', 'counter');
-    assert.equal(code, 5);
-    assert.match(notes, /needs cluster version 10\. The counter workload needs/);
   });
 
   test('nodes of two clusters: exit code 2, and no operation is sent', async () => {

@@ -7,7 +7,6 @@ import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import { TRANSACTION_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { call } from '../../harness/http-calls.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { until } from '../../harness/until.ts';
@@ -35,15 +34,6 @@ test('the recipes print what their comments say', async (t) => {
     const { status, body } = await call(`${url}/v1/shards/split`, request);
     return status < 300 ? '' : body;
   });
-  await until(
-    { what: `cluster version ${TRANSACTION_VERSION}`, withinMs: PATIENCE_MS },
-    async () => {
-      const writes = [{ type: 'check', key: 'account:ada', if: 'absent' }];
-      const request = { method: 'POST', body: JSON.stringify({ writes }) } as const;
-      const { status, body } = await call(`${url}/v1/batch`, request);
-      return status === 200 ? '' : body;
-    },
-  );
 
   await t.test('Transfer between two accounts, in different shards', async () => {
     await checkRecipe('Transfer between two accounts', url);

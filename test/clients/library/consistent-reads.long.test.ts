@@ -381,24 +381,3 @@ test('reads beyond 4 MiB are made in parts', async () => {
   ])
     assert.equal(texts(await run(read)).filter((text) => text === value).length, keys.length);
 });
-
-test('below cluster version 13, earlier calls work without delay and new ones are rejected', async () => {
-  const { kv, clock, run } = await start({ supportedVersion: 12 });
-  const startedAt = clock.now();
-  const expected = ['0', '0', '0'];
-  assert.deepEqual(texts(await run(() => kv.getMany(KEYS, { atomic: false }))), expected);
-  assert.deepEqual(texts(await run(() => Array.fromAsync(kv.scan()))), expected);
-  assert.deepEqual(
-    texts(await run(() => kv.transaction((tx) => Promise.all(KEYS.map(tx.get))))),
-    expected,
-  );
-  assert.ok(clock.now() - startedAt < 1000);
-  const options = { timeoutMs: 1000 };
-  const calls: (() => Promise<unknown>)[] = [
-    () => kv.getMany(KEYS, options),
-    () => kv.snapshot(options),
-    () => pairs(kv.scan({ ...options, snapshot: true })),
-    () => kv.transaction((tx) => pairs(tx.scan()), options),
-  ];
-  for (const call of calls) await assert.rejects(run(call), { code: 'UNSUPPORTED' });
-});

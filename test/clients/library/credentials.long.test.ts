@@ -169,24 +169,13 @@ test('a write whose response was lost before a revocation has an unknown outcome
   assert.equal(await cluster.read('n1', 'a'), 'applied');
 });
 
-test('a node that does not know the operation `authenticate` serves the client', async () => {
-  const { cluster, connect } = await start(1, { isAuthOn: false });
-  const seen = { sent: [], errors: [], isOlderRelease: true };
-  const kv = connect('mkv_any', observed(cluster.dialFrom('client'), seen));
-  await cluster.settle(kv.put('a', 'b'));
-  assert.equal((await cluster.settle(kv.get('a')))?.text, 'b');
-  assert.deepEqual([seen.sent, seen.errors], [['mkv_any'], ['UNSUPPORTED']]);
-});
-
 interface Observed {
   readonly sent: unknown[];
   readonly errors: string[];
-  /** Such a node skips the unknown field, and sees an operation without a request. */
-  readonly isOlderRelease?: boolean;
 }
 
 /** Records the tokens that the client sends and the error codes that it receives. */
-function observed(dial: Dial, { sent, errors, isOlderRelease }: Observed): Dial {
+function observed(dial: Dial, { sent, errors }: Observed): Dial {
   return (address, events) => {
     const link = dial(address, {
       onFrame: (frame) => {
@@ -201,12 +190,10 @@ function observed(dial: Dial, { sent, errors, isOlderRelease }: Observed): Dial 
     });
     const write = link.write.bind(link);
     link.write = (frame) => {
-      const operations = (frame.operations ?? []).map((operation) => {
-        if (operation.request?.case !== 'authenticate') return operation;
-        sent.push(operation.request.value.token);
-        return isOlderRelease === true ? { id: operation.id } : operation;
-      });
-      return write({ ...frame, operations });
+      for (const { request } of frame.operations ?? []) {
+        if (request?.case === 'authenticate') sent.push(request.value.token);
+      }
+      return write(frame);
     };
     return link;
   };

@@ -6,7 +6,6 @@ import type { ListLeasesOptions, Lock } from '../../../src/client/connect.ts';
 import type { LeaseId } from '../../../src/lib/api/kv/lease-id.ts';
 import { formatLeaseId, parseLeaseId } from '../../../src/lib/api/kv/lease-id.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { COLD_MERGE_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { startFeatures, textOf } from '../../node/cluster/feature-cluster.ts';
 import { freeze, heal, observedClient } from './observed-client.ts';
 
@@ -231,19 +230,6 @@ test('proclaim()', async (t) => {
     await cluster.run(200);
     assert.equal(lock.signal.reason.code, 'PRECONDITION_FAILED');
   });
-});
-
-test('below cluster version 10, only locks can be shown, and a lock survives proclaim()', async () => {
-  const { cluster } = await startFeatures({ supportedVersion: COLD_MERGE_VERSION });
-  const kv = cluster.client('client', ['n4']);
-  const unsupported = { code: 'UNSUPPORTED', message: /cluster version 10/ };
-  const lease = await cluster.settle(kv.grant('a', MINUTE));
-  await assert.rejects(cluster.settle(kv.listLeases().next()), unsupported);
-  await assert.rejects(cluster.settle(kv.showLease(lease)), unsupported);
-  const lock = await cluster.settle(kv.lock('a', { value: 'old' }));
-  await assert.rejects(cluster.settle(lock.proclaim('new')), unsupported);
-  const { holder } = await cluster.settle(kv.showLock('a'));
-  assert.deepEqual([holder?.text, lock.signal.aborted], ['old', false]);
 });
 
 test('proclaim() in a partition', async (t) => {

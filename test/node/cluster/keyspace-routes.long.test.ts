@@ -13,7 +13,7 @@ import {
 } from '../../../src/lib/api/keyspace/keyspace-service.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
-import { errorToJson, unknownPathResponse } from '../../../src/node/server/routes/http-errors.ts';
+import { errorToJson } from '../../../src/node/server/routes/http-errors.ts';
 import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
 import { startKeyspaces } from './keyspace-cluster.ts';
 
@@ -130,26 +130,6 @@ test('the routes reject invalid input with its reason', async () => {
   }
 });
 
-test('a node of an older release lists no keyspaces, and other calls name the cause', async () => {
-  const { status, body } = unknownPathResponse('/v1/keyspaces');
-  const older = httpKeyspaceService({ endpoints: [(await startServer(status, String(body))).url] });
-  assert.deepEqual(await older.list(soon()), []);
-  assert.deepEqual(await older.survey(soon()), { keyspaces: [], unavailable: [] });
-  const expected = { code: 'UNSUPPORTED', message: /too old/ };
-  await assert.rejects(older.create({ name: 'a' }, soon()), expected);
-  await assert.rejects(older.read({ name: 'a' }, soon()), expected);
-});
-
-test('a node that lacks the partial list is asked for the complete one', async (t) => {
-  const unknown = new MatrixError(
-    'INVALID_ARGUMENT',
-    'Unknown parameter "partial", allowed: timeout',
-  );
-  t.mock.method(cluster.member('n4').node.etcd.keyspaces, 'survey', () => Promise.reject(unknown));
-  const keyspaces = await client.list(soon());
-  assert.deepEqual(await client.survey(soon()), { keyspaces, unavailable: [] });
-});
-
 test('only idempotent calls are retried after an unknown outcome', async () => {
   const lost = errorToJson(new MatrixError('OUTCOME_UNKNOWN', 'The leader is lost'));
   const server = await startServer(504, JSON.stringify(lost));
@@ -176,12 +156,4 @@ test('a change of settings whose result cannot be read reports an unknown outcom
   const change = admin((service, limit) => service.configure({ name: 'f', retentionMs: 0 }, limit));
   await assert.rejects(change, { outcome: 'unknown' });
   assert.equal((await client.status('f', soon())).retentionMs, 0);
-});
-
-test('a client that would leave the keyspaces out of its backup gets no snapshot', async () => {
-  await client.create({ name: 'backed-up' }, soon());
-  const take = (headers: Record<string, string>) =>
-    fetch(`${url}/v1/snapshots`, { method: 'POST', headers });
-  assert.match(await (await take({})).text(), /use a newer mkv","code":"UNSUPPORTED"/);
-  assert.equal((await take({ 'x-accept-keyspaces': 'true' })).status, 201);
 });

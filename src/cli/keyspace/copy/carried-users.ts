@@ -23,7 +23,7 @@ interface Route {
   /** Reads the source's users and roles, in the encoding of `KeyspaceService.users`. */
   read(): Promise<Uint8Array>;
   /** Returns why the target cannot accept these users and roles, or undefined if it can. */
-  findObstacle(auth: KeyspaceAuth): Promise<string | undefined>;
+  findObstacle?(auth: KeyspaceAuth): Promise<string | undefined>;
   /** Whether the source is in a cluster that requires credentials, and the target requires none. */
   losesClusterUsers(): Promise<boolean>;
 }
@@ -57,7 +57,7 @@ export class CarriedUsers {
     const auth = KeyspaceAuth.decode(read);
     const obstacle =
       findUnusableHashes(auth, route.hashCostMax) ??
-      (read.length > 0 ? await route.findObstacle(auth) : undefined);
+      (read.length > 0 ? await route.findObstacle?.(auth) : undefined);
     if (obstacle !== undefined) throw cannotCopy(obstacle);
     if (!auth.enabled && (await route.losesClusterUsers()))
       throw cannotCopy("the source's cluster has them, and the target requires no credentials");

@@ -16,7 +16,6 @@ import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../lib/kernel/quantity.ts';
 import { generateBytes, type Random } from '../../../lib/kernel/random.ts';
-import { KeyspaceAuth } from '../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { INDEX_ENTRY_BYTES, indexBytesMax } from '../../../node/features/etcd/etcd-limits.ts';
 import type { ProgressState } from '../../output/progress.ts';
 import type { Keyspaces } from '../keyspace-options.ts';
@@ -82,7 +81,6 @@ export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>)
   const users = new CarriedUsers(copy, {
     hashCostMax: HASH_COST_MAX,
     read: () => etcd.users(),
-    findObstacle: () => findObstacle(copy),
     losesClusterUsers: async () => copy.isClusterProtected === false && (await etcd.checksLogins()),
   });
   // Read the users first: their snapshot may take so long that the summary's revision is compacted.
@@ -100,16 +98,6 @@ export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>)
   copy.onProgress({ done: 0 });
   for (const text of await etcd.warnings({ name, ...limits })) copy.warn(text);
   return { ...copy, ...limits, source, revision, quotaBytes, summary, users };
-}
-
-/** Checks whether the cluster version supports users, with an `open` that matches no source. */
-function findObstacle({ name, keyspaces }: Copy): Promise<string | undefined> {
-  const request = { name, source: 'version check', users: KeyspaceAuth.encode({ revision: 1 }) };
-  return keyspaces.service.open(request, keyspaces.limit()).then(
-    () => undefined,
-    (error: unknown) =>
-      hasCode(error, 'UNSUPPORTED') ? 'they need cluster version 17' : undefined,
-  );
 }
 
 /** Deletes the keyspace of an earlier attempt, and returns its revision and settings. */
@@ -133,13 +121,9 @@ async function discardUnfinished(
 /** An overlapping copy may have opened or replaced the keyspace since its status was read. */
 function discard({ name, keyspaces }: Copy, source: string): Promise<void> {
   return keyspaces.service.discard({ name, source }, keyspaces.limit()).catch((error: unknown) => {
-    if (hasCode(error, 'PRECONDITION_FAILED')) {
-      const text = `Another copy has just opened or replaced keyspace ${name}: see \`mkv keyspace list\``;
-      throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
-    }
-    if (!hasCode(error, 'UNSUPPORTED')) throw error;
-    const text = `Keyspace ${name} holds an unfinished copy, which this cluster is too old to replace safely: upgrade all nodes, or run \`mkv keyspace delete ${name}\` if no other copy is running`;
-    throw new MatrixError('UNSUPPORTED', text, { cause: error });
+    if (!hasCode(error, 'PRECONDITION_FAILED')) throw error;
+    const text = `Another copy has just opened or replaced keyspace ${name}: see \`mkv keyspace list\``;
+    throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
   });
 }
 

@@ -30,13 +30,11 @@ export function usersReaderOf(etcd: EtcdClient): () => Promise<Uint8Array> {
     });
 }
 
-/** An older MatrixKV cluster has none, because it lacks etcd's auth calls. */
 export async function namesIn(
   etcd: EtcdClient,
 ): Promise<Readonly<Record<'users' | 'roles', readonly string[]>>> {
-  const listed = await etcd.auth(methods.userList, {}).catch(ignore('UNSUPPORTED'));
-  if (listed === undefined) return { users: [], roles: [] };
-  return { users: listed.users, roles: (await etcd.auth(methods.roleList, {})).roles };
+  const { users } = await etcd.auth(methods.userList, {});
+  return { users, roles: (await etcd.auth(methods.roleList, {})).roles };
 }
 
 /** Undefined for etcd 3.4, which lacks this call. */

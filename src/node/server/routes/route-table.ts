@@ -67,7 +67,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...adminRoutes(admin),
     ...memberRoutes(admin),
     ...activityRoutes(admin),
-    ...clusterSnapshotRoutes(options.snapshots, options.keyspaces),
+    ...clusterSnapshotRoutes(options.snapshots),
     WHOAMI_ROUTE,
     ...policyRoutes(options.policyAdmin),
     ...restoreRoutes(options.restore),
