@@ -1,25 +1,20 @@
-// Sends one HTTP request and reads the complete response. It prefers `fetch`, which follows
-// redirects and Node's proxy settings. It uses `node:http` for a custom CA and for ports such as
-// 10080, which `fetch` does not support, and for credentials, which must never follow a redirect.
-// That path connects first, so that a failure to connect proves that nothing was sent.
+// Sends one HTTP request and reads the complete response. A request with credentials goes directly
+// to its address. Any other follows redirects and Node's proxy settings, and reuses connections.
+// `fetch` would not do, because it takes no custom CA and rejects ports such as 10080.
 
-import { request as startRequest } from 'node:http';
-import type { Socket } from 'node:net';
+import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
+import { request as httpsRequest, type RequestOptions } from 'node:https';
+import { type SecureContext, TLSSocket } from 'node:tls';
 import { assert } from '../../lib/kernel/assert.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
+import { reasonOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
-import { connectPlain } from '../../lib/wire/tcp/connector.ts';
+import { NotTlsError } from '../../lib/wire/tcp/connector.ts';
 import { trustOnly, verifyingConnector } from '../../lib/wire/tcp/server-trust.ts';
 import type { Security } from './endpoints.ts';
 
 const CONNECT_MS_MAX = 10_000;
-/**
- * System calls that run before any byte is sent. The error code alone is not enough, because later
- * calls can fail with the same codes.
- */
-const CONNECTING: readonly string[] = ['connect', 'getaddrinfo'];
-/** The codes of a rejected certificate, which Node reports before it sends the request. */
-const UNTRUSTED = /^(?:CERT_|UNABLE_TO_|ERR_TLS_CERT_|INVALID_(?:CA|PURPOSE)$)|SELF_SIGNED_CERT/;
+const REDIRECTS_MAX = 20;
 
 export interface HttpResponse {
   readonly status: number;
@@ -41,141 +36,129 @@ export class NotConnectedError extends Error {
   override readonly name = 'NotConnectedError';
 }
 
+interface SendOptions extends RequestOptions {
+  readonly secureContext?: SecureContext;
+  readonly signal: AbortSignal;
+}
+
 /** Throws a NotConnectedError, the signal's reason, or the error that broke the connection. */
 export async function exchange(address: string, request: HttpRequest): Promise<HttpResponse> {
-  const url = new URL(address);
-  const { ca, keyPair, token } = request;
-  assert(token === undefined || url.protocol === 'https:', 'A token requires TLS');
-  if ((ca ?? keyPair ?? token) !== undefined) return await exchangeDirectly(url, request);
-  let response: Response;
+  let url = new URL(address);
+  assert(request.token === undefined || url.protocol === 'https:', 'A token requires TLS');
+  const options = await optionsOf(request);
   try {
-    // The type of `fetch` excludes views of a SharedArrayBuffer, which no caller passes.
-    response = await fetch(url, request as RequestInit);
+    for (let redirects = 0; ; redirects += 1) {
+      const response = await send(url, options, request.body);
+      const body = await readBody(response, request);
+      const location = hasCredentials(request) ? undefined : redirectOf(response, request);
+      if (location === undefined || redirects === REDIRECTS_MAX) {
+        return { status: response.statusCode ?? 0, body };
+      }
+      url = new URL(location, url);
+    }
   } catch (error) {
-    if (request.signal.aborted) throw request.signal.reason;
-    const cause = innermost(error);
-    // fetch rejects a port before it sends anything.
-    if (cause.message === 'bad port') return await exchangeDirectly(url, request);
-    throw await toFetchFailure(cause, { url, request });
-  }
-  try {
-    return { status: response.status, body: await readBody(response.body ?? [], request) };
-  } catch (error) {
-    throw request.signal.aborted ? request.signal.reason : innermost(error);
+    request.signal.throwIfAborted();
+    throw error;
   }
 }
 
-function innermost(error: unknown): NodeJS.ErrnoException {
-  if (!(error instanceof Error)) return new Error(String(error));
-  // The host name resolved to several addresses. The first failure represents them all.
-  const inner: unknown = error instanceof AggregateError ? error.errors[0] : error.cause;
-  return inner instanceof Error ? innermost(inner) : error;
+function hasCredentials({ ca, keyPair, token }: Security): boolean {
+  return (ca ?? keyPair ?? token) !== undefined;
 }
 
-async function toFetchFailure(
-  cause: NodeJS.ErrnoException,
-  { url, request }: { readonly url: URL; readonly request: HttpRequest },
-): Promise<Error> {
-  const { code = '', syscall = '' } = cause;
-  if (CONNECTING.includes(syscall) || code === 'UND_ERR_CONNECT_TIMEOUT') {
-    return new NotConnectedError(code === 'ECONNREFUSED' ? 'connection refused' : code, { cause });
-  }
-  const isUntrusted = UNTRUSTED.test(code);
-  if (!isUntrusted && code !== 'ERR_SSL_WRONG_VERSION_NUMBER') return cause;
-  // fetch discards the certificate. A second handshake, without a request, explains the failure.
-  const explained = await withConnection(url, { request, use: async () => {} }).catch(
-    (error: unknown) => error,
-  );
-  const isExplained =
-    explained instanceof NotConnectedError && /TLS|Certificate|authority/.test(explained.message);
-  if (isExplained) return explained;
-  // A TLS version error may also occur after the request was sent, so it proves nothing.
-  return isUntrusted
-    ? new NotConnectedError(`TLS failed: ${cause.message} (${code})`, { cause })
-    : cause;
+async function optionsOf(request: HttpRequest): Promise<SendOptions> {
+  const { method, headers = {}, signal } = request;
+  if (!hasCredentials(request)) return { method, headers, signal };
+  const token = await request.token?.();
+  return {
+    method,
+    headers: { ...headers, ...(token && { authorization: `Bearer ${token}` }) },
+    signal,
+    // A new agent has no proxy, and no connection that was made with earlier credentials.
+    agent: false,
+    secureContext: trustOnly(await request.ca?.(), await request.keyPair?.()),
+    rejectUnauthorized: true,
+  };
 }
 
-async function exchangeDirectly(url: URL, given: HttpRequest): Promise<HttpResponse> {
-  const token = await given.token?.();
-  const headers = { ...given.headers, ...(token && { authorization: `Bearer ${token}` }) };
-  const request = { ...given, headers };
-  return await withConnection(url, { request, use: (socket) => send(socket, { url, request }) });
+/** Only 307 and 308 ask for the same request again. The other redirects would turn it into a GET. */
+function redirectOf(response: IncomingMessage, { method }: HttpRequest): string | undefined {
+  const followed = method === 'GET' ? [301, 302, 303, 307, 308] : [307, 308];
+  return followed.includes(response.statusCode ?? 0) ? response.headers.location : undefined;
 }
 
-async function withConnection<Result>(
+/** Writes only once it is connected, so that an earlier failure proves that nothing was sent. */
+async function send(
   url: URL,
-  { request, use }: { readonly request: HttpRequest; use(socket: Socket): Promise<Result> },
-): Promise<Result> {
-  const connection = new AbortController();
-  const close = (): void => connection.abort();
-  request.signal.throwIfAborted();
-  request.signal.addEventListener('abort', close);
+  options: SendOptions,
+  body: HttpRequest['body'],
+): Promise<IncomingMessage> {
+  const outgoing = (url.protocol === 'https:' ? httpsRequest : httpRequest)(url, options);
+  const responded = new Promise<IncomingMessage>((resolve, reject) => {
+    outgoing.on('response', resolve).on('error', reject);
+  });
   try {
-    const socket = await connect(url, { request, connection });
-    return await use(socket);
-  } catch (error) {
-    throw request.signal.aborted ? request.signal.reason : error;
-  } finally {
-    request.signal.removeEventListener('abort', close);
-    close();
-  }
-}
-
-async function connect(
-  url: URL,
-  { request, connection }: { readonly request: HttpRequest; readonly connection: AbortController },
-): Promise<Socket> {
-  const isTls = url.protocol === 'https:';
-  const host = url.hostname.replace(/^\[(.*)\]$/, '$1');
-  const port = Number(url.port || (isTls ? 443 : 80));
-  const connector = isTls
-    ? verifyingConnector(
-        trustOnly(await request.ca?.(), await request.keyPair?.()),
-        new SystemClock(),
-      )
-    : connectPlain;
-  const timer = setTimeout(() => connection.abort(), CONNECT_MS_MAX);
-  try {
-    return await connector({ host, port }, connection.signal);
+    await Promise.race([untilConnected(outgoing), responded]);
   } catch (cause) {
-    const reason = connection.signal.aborted ? 'connection timed out' : reasonOf(cause);
+    const isUntrusted = outgoing.socket instanceof TLSSocket && outgoing.socket.authorizationError;
+    const reason = isUntrusted ? await explainDistrust(url, options, cause) : explain(cause);
     throw new NotConnectedError(reason, { cause });
-  } finally {
-    clearTimeout(timer);
   }
+  outgoing.end(body);
+  return await responded;
 }
 
-/** A failed system call is named by its code, because the caller names the address. */
-function reasonOf(error: unknown): string {
-  const { text, cause } = MatrixError.from(error);
-  return cause instanceof Error && 'syscall' in cause && 'code' in cause
-    ? String(cause.code)
-    : text;
-}
-
-function send(
-  socket: Socket,
-  { url, request }: { readonly url: URL; readonly request: HttpRequest },
-): Promise<HttpResponse> {
-  const { method, headers, body } = request;
-  const path = `${url.pathname}${url.search}`;
-  const options = { method, path, headers: { ...headers, host: url.host } };
-  return new Promise((resolve, reject) => {
-    const sent = startRequest({ ...options, createConnection: () => socket }, (response) => {
-      const { statusCode: status = 0 } = response;
-      readBody(response, request).then((bytes) => resolve({ status, body: bytes }), reject);
+/** The socket of an earlier request, or of a tunnel, is connected already. */
+function untilConnected(outgoing: ClientRequest): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(
+      () => outgoing.destroy(new Error('connection timed out')),
+      CONNECT_MS_MAX,
+    );
+    const onConnect = (): void => {
+      clearTimeout(timer);
+      resolve();
+    };
+    outgoing.on('error', () => clearTimeout(timer));
+    outgoing.on('socket', (socket) => {
+      const event = socket instanceof TLSSocket ? 'secureConnect' : 'connect';
+      if (socket.connecting) socket.once(event, onConnect);
+      else if (!socket.destroyed) onConnect();
     });
-    sent.on('error', reject);
-    sent.end(body);
   });
 }
 
+/** A failed system call is named by its code, because the caller names the address. */
+function explain(error: unknown): string {
+  const code = systemCodeOf(error);
+  if (code === 'ECONNREFUSED') return 'connection refused';
+  if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') return new NotTlsError().text;
+  return error instanceof Error && 'syscall' in error ? code : reasonOf(error);
+}
+
+/** Node discards a rejected certificate, so a second handshake, without a request, reads it. */
+async function explainDistrust(
+  url: URL,
+  { secureContext = trustOnly(undefined), signal }: SendOptions,
+  cause: unknown,
+): Promise<string> {
+  const place = { host: url.hostname.replace(/^\[(.*)\]$/, '$1'), port: Number(url.port || 443) };
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS_MAX)]);
+  try {
+    (await verifyingConnector(secureContext, new SystemClock())(place, limit)).destroy();
+  } catch (error) {
+    const { text } = MatrixError.from(error);
+    if (/certificate/i.test(text)) return text;
+  }
+  return `TLS failed: ${reasonOf(cause)}`;
+}
+
 async function readBody(
-  body: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+  response: IncomingMessage,
   { onProgress }: HttpRequest,
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
-  for await (const chunk of body) {
+  for await (const chunk of response) {
     chunks.push(chunk);
     onProgress?.();
   }

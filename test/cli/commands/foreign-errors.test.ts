@@ -98,7 +98,7 @@ test("mkv quotes a proxy's error page, and the reason for a broken connection", 
   const page = `no healthy\r\n\u001b[2Jupstream ${'x'.repeat(9000)}`;
   const text = await textFrom((_, response) => response.writeHead(503).end(page));
   assert.match(text, /status 503 .*: no healthy \[2Jupstream x{100,200}\.\.\.$/);
-  assert.match(await textFrom(({ socket }) => socket.end()), /broke .*(other side closed|hang up)/);
+  assert.match(await textFrom(({ socket }) => socket.end()), /broke .*hang up/);
 });
 
 test('a failed call to the API server has the reason of each address, or of the parser', () => {
