@@ -317,7 +317,6 @@ export const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
     'lib/api',
     'cli/command-line.ts',
     'cli/exit-codes.ts',
-    'cli/file-text.ts',
     'cli/output/process-output.ts',
     'cli/output/table.ts',
     'cli/output/terminal.ts',

@@ -49,13 +49,13 @@ function mkv(args: readonly string[], environment: Environment = {}) {
   });
 }
 
-function utf16(text: string): Buffer {
-  return Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le');
+function windows(text: string): string {
+  return `\ufeff${text.replaceAll('\n', '\r\n')}`;
 }
 
-test('a token file may have a BOM, CRLF, UTF-16 or a final newline', async () => {
+test('a token file may have a BOM, CRLF or a final newline', async () => {
   const line = `${TOKEN}\n`;
-  const contents = [TOKEN, line, `\ufeff ${TOKEN}\r\n\r\n`, utf16(line), utf16(line).swap16()];
+  const contents = [TOKEN, line, `\ufeff ${TOKEN}\r\n\r\n`];
   for (const content of contents) {
     await writeFile(tokenFile, content);
     assert.equal((await mkv(['whoami', '--token-file', tokenFile])).code, 0);
@@ -117,14 +117,17 @@ test('a request with a token follows no redirect', async () => {
   assert.equal(seen.length, 1);
 });
 
-test('--tls-dir accepts UTF-16 files, and warns of a key that does not match', async () => {
+test('--tls-dir accepts a BOM and CRLF, and warns of a key that does not match', async () => {
   const directory = join(root, 'windows');
   await writeTlsDirectory(directory, { ...alice, key: serverTls.key });
-  await writeFile(join(directory, 'ca.crt'), utf16(alice.ca));
-  await writeFile(join(directory, 'tls.crt'), utf16(alice.cert));
+  await writeFile(join(directory, 'ca.crt'), windows(alice.ca));
+  await writeFile(join(directory, 'tls.crt'), windows(alice.cert));
   const { notes } = await mkv(['whoami', '--tls-dir', directory]);
   assert.match(notes, /without a certificate.*tls.key does not match/);
-  await writeFile(join(directory, 'tls.key'), utf16(alice.key));
+  await writeFile(join(directory, 'tls.key'), windows(alice.key));
   await mkv(['whoami', '--tls-dir', directory]);
   assert.deepEqual(seen, ['', `URI:${ALICE}`]);
+  await writeFile(join(directory, 'ca.crt'), windows(alice.ca), 'utf16le');
+  const rejected = await mkv(['whoami', '--tls-dir', directory]);
+  assert.match(rejected.notes, /ca\.crt: it is not valid UTF-8: save it as UTF-8/);
 });

@@ -6,16 +6,16 @@ import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { isBearerToken, TOKEN_LENGTH_MAX } from '../lib/kernel/bearer-token.ts';
+import { textOf } from '../lib/kernel/file-text.ts';
 import { type KeyPair, keyPairProblem } from '../lib/tls/pem.ts';
 import { readOptionalPem, readTrusted } from './certs/certificate-files.ts';
 import { CliError, usageError } from './exit-codes.ts';
-import { textOf } from './file-text.ts';
 import type { Environment } from './output/terminal.ts';
 
 /** Returns a credential's current value, because its file may change during `mkv verify`. */
 export type Current<Value> = () => Promise<Value>;
 
-/** Room for the longest token in UTF-16, and for whitespace. */
+/** Room for the longest token, and for whitespace. */
 const TOKEN_FILE_BYTES_MAX = 4 * TOKEN_LENGTH_MAX;
 
 /** `--token-file` overrides the environment. Returns undefined if no token is specified. */

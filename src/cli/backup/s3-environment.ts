@@ -5,9 +5,9 @@
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { S3Credentials, S3Settings } from '../../lib/backup/stores/s3-settings.ts';
+import { textOf } from '../../lib/kernel/file-text.ts';
 import { type TrustOptions, trustOptions } from '../../lib/tls/trust-anchors.ts';
 import { CliError, usageError } from '../exit-codes.ts';
-import { textOf } from '../file-text.ts';
 import type { Environment } from '../output/terminal.ts';
 
 /** What S3-compatible servers expect unless they are configured otherwise. */

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { CREDENTIALS, type FollowTarget, S3_TARGET, TARGET } from '../../lib/api/follow-targets.ts';
 import { isScheduleName } from '../../lib/backup/format/manifest-owner.ts';
 import { ignoring, messageOf } from '../../lib/kernel/error-text.ts';
+import { textOf } from '../../lib/kernel/file-text.ts';
 import { parseObject } from '../../lib/kernel/json-reader.ts';
 import { checked, listOf } from '../../lib/kernel/json-shape.ts';
 import { usageError } from '../exit-codes.ts';
-import { textOf } from '../file-text.ts';
 import type { Environment } from '../output/terminal.ts';
 import { parseInterval, parseRate } from './storage-options.ts';
 

@@ -1,6 +1,5 @@
 // The input of an import: detects its format, and turns its bytes into pages of entries.
 
-import { view } from '../../lib/kernel/bytes.ts';
 import type { EntryReader, ReaderOptions, SourceEntry } from './entry-json.ts';
 import { InputError } from './input-error.ts';
 import {
@@ -9,8 +8,7 @@ import {
   JsonDocumentReader,
   SCAN_DOCUMENT_FIELDS,
 } from './json-document.ts';
-import { JsonLinesReader } from './json-lines.ts';
-import { utf8Chunks } from './utf8-chunks.ts';
+import { BOM, JsonLinesReader, withoutBom } from './json-lines.ts';
 
 export type ImportFormat = 'jsonl' | 'scan' | 'etcd' | 'consul';
 
@@ -50,11 +48,11 @@ export class ImportInput {
   /** Yields the entries before a fault, and then throws InputError or the error of `source`. */
   async *pages(source: AsyncIterable<Uint8Array>): AsyncGenerator<readonly SourceEntry[]> {
     try {
-      for await (const chunk of utf8Chunks(source)) {
+      for await (const chunk of source) {
         this.#push(chunk);
         yield this.#page.splice(0);
       }
-      (this.#reader ?? this.#open('jsonl')).finish();
+      (this.#reader ?? this.#open(formatOf(this.#head) ?? 'jsonl')).finish();
     } catch (error) {
       yield this.#page.splice(0);
       throw error;
@@ -72,11 +70,13 @@ export class ImportInput {
       return;
     }
     this.#head = Buffer.concat([this.#head, chunk]);
+    if (this.#head.length < BOM.length) return;
     const format = this.#options.format ?? formatOf(this.#head);
     if (format !== undefined) this.#open(format);
   }
 
   #open(detected: 'jsonl' | DocumentFormat): EntryReader {
+    checkIsText(this.#head);
     const { format = detected, resumeAfter, allowEmptyValues, accept } = this.#options;
     const emit: ReaderOptions['emit'] = (entry) => {
       if (accept(entry)) this.#page.push(entry);
@@ -85,15 +85,26 @@ export class ImportInput {
       format === 'jsonl'
         ? new JsonLinesReader({ resumeAfter, emit })
         : new JsonDocumentReader({ format, allowEmptyValues, resumeAfter, emit });
-    this.#reader.push(this.#head);
+    this.#reader.push(withoutBom(this.#head));
     this.#head = Buffer.alloc(0);
     return this.#reader;
   }
 }
 
+/** Explains common mistakes. The readers validate the rest, because they can name the line. */
+function checkIsText([first = 0, second]: Uint8Array): void {
+  if (first === 0x1f && second === 0x8b) {
+    const problem = 'it is compressed with gzip, so run `gunzip < FILE | mkv import`';
+    throw new InputError(problem, { isInEntry: false });
+  }
+  // UTF-16 starts with one of the two bytes that UTF-8 never contains.
+  if (first >= 0xfe)
+    throw new InputError('it is not valid UTF-8: save it as UTF-8', { isInEntry: false });
+}
+
 /** Decides by the first bracket and the first field name. Undefined if it needs more input. */
-function formatOf(head: Uint8Array): 'jsonl' | DocumentFormat | undefined {
-  const text = view(head).toString('latin1', 0, HEAD_BYTES_MAX).trimStart();
+function formatOf(head: Buffer): 'jsonl' | DocumentFormat | undefined {
+  const text = withoutBom(head).toString('latin1', 0, HEAD_BYTES_MAX).trimStart();
   if (text.startsWith('[')) return 'array';
   const field = /^\{\s*"(\w+)"/.exec(text)?.[1] ?? '';
   if (ETCD_DOCUMENT_FIELDS.includes(field)) return 'etcd';

@@ -1,6 +1,6 @@
 // Reads JSON Lines: one key and value in each line, as `mkv export` writes them.
 
-import { view } from '../../lib/kernel/bytes.ts';
+import { utf8, view } from '../../lib/kernel/bytes.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import {
@@ -11,8 +11,8 @@ import {
   type ReaderOptions,
 } from './entry-json.ts';
 import { InputError } from './input-error.ts';
-import { withoutBom } from './utf8-chunks.ts';
 
+export const BOM = utf8('\ufeff');
 const NEWLINE = 0x0a;
 const CLOSING_BRACE = 0x7d;
 
@@ -71,6 +71,10 @@ export class JsonLinesReader implements EntryReader {
     }
     this.#position = position;
   }
+}
+
+export function withoutBom(bytes: Buffer): Buffer {
+  return BOM.every((byte, index) => bytes[index] === byte) ? bytes.subarray(BOM.length) : bytes;
 }
 
 function objectOf(line: Buffer, isLast: boolean): JsonObject {

@@ -8,6 +8,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { must } from '../../lib/kernel/assert.ts';
 import { messageOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
+import { textOf } from '../../lib/kernel/file-text.ts';
 import {
   booleanIn,
   type JsonObject,
@@ -17,7 +18,6 @@ import {
   stringIn,
 } from '../../lib/kernel/json-reader.ts';
 import { CliError } from '../exit-codes.ts';
-import { textOf } from '../file-text.ts';
 
 const FORMAT = 1;
 const PEER_PORT_OFFSET = 1_000;

@@ -81,15 +81,13 @@ test('planCluster() grows by adding data nodes, and rejects shrinking', () => {
   assert.throws(() => planCluster({ port: 64_600 }, grown), refusedWith(2, /too high/));
 });
 
-test('cluster.json may have a BOM, CRLF or UTF-16', async () => {
+test('cluster.json may have a BOM and CRLF', async () => {
   const cluster = planCluster({ port: 9180 }, undefined);
   await writeCluster(directory, cluster);
   const path = join(directory, 'cluster.json');
   const text = `\ufeff${(await readFile(path, 'utf8')).replaceAll('\n', '\r\n')}`;
-  for (const encoding of ['utf8', 'utf16le'] as const) {
-    await writeFile(path, text, encoding);
-    assert.deepEqual(await readCluster(directory), cluster, encoding);
-  }
+  await writeFile(path, text);
+  assert.deepEqual(await readCluster(directory), cluster);
 });
 
 test('cluster.json round-trips, and other content is rejected', async () => {

@@ -39,19 +39,15 @@ before(async () => {
 });
 after(() => rm(join(path, '..'), { recursive: true }));
 
-test('a history gets the same verdict in every supported encoding', async () => {
-  for (const encoding of ['utf8', 'utf16le'] as const) {
-    await writeFile(path, `\ufeff${TEXT}`, encoding);
-    const { operations, verdict } = await checkFile(path);
-    assert.equal(operations.length, 1001, encoding);
-    assert.equal(verdict.type, 'linearizable', encoding);
-    assert.deepEqual([...new Set(operations.map(({ key }) => key))], ['ключ'], encoding);
-  }
+test('a history may have a BOM, and characters that span the pieces of its file', async () => {
+  await writeFile(path, `\ufeff${TEXT}`);
+  const { operations, verdict } = await checkFile(path);
+  assert.equal(operations.length, 1001);
+  assert.equal(verdict.type, 'linearizable');
+  assert.deepEqual([...new Set(operations.map(({ key }) => key))], ['ключ']);
 });
 
-test('a history in an unknown encoding is rejected with the cause', async () => {
+test('a history in another encoding is rejected with the cause', async () => {
   await writeFile(path, TEXT.replaceAll('ключ', 'key'), 'latin1');
   await assert.rejects(checkFile(path), /^CliError: Cannot read .*not valid UTF-8/);
-  await writeFile(path, TEXT, 'utf16le');
-  await assert.rejects(checkFile(path), /^CliError: Cannot read .*without a byte-order mark/);
 });

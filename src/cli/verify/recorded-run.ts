@@ -3,7 +3,9 @@
 import { createReadStream } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
+import { EMPTY } from '../../lib/kernel/bytes.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
+import { FileText } from '../../lib/kernel/file-text.ts';
 import {
   Availability,
   type AvailabilitySummary,
@@ -13,7 +15,6 @@ import type { Operation } from '../../lib/verify/history.ts';
 import { HistoryReader } from '../../lib/verify/history-file.ts';
 import { checkLinearizable, type Verdict } from '../../lib/verify/linearizable.ts';
 import { CliError } from '../exit-codes.ts';
-import { FileText } from '../file-text.ts';
 import type { VerifyOutcome } from './verify-outcome.ts';
 
 /** Higher than for a live run, because no workload is waiting for the checker. */
@@ -51,8 +52,8 @@ async function readHistory(path: string): Promise<readonly Operation[]> {
 async function* piecesOf(path: string): AsyncGenerator<string> {
   const text = new FileText();
   try {
-    for await (const bytes of createReadStream(path)) yield text.push(bytes);
-    yield text.finish();
+    for await (const bytes of createReadStream(path)) yield text.decode(bytes, { isLast: false });
+    yield text.decode(EMPTY, { isLast: true });
   } catch (error) {
     throw new CliError('failed', `Cannot read ${path}: ${messageOf(error)}`);
   }

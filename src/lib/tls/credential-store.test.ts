@@ -70,11 +70,9 @@ test('open() rejects an unusable set and names the cause', async () => {
   await assert.rejects(open(join(root, 'absent')), /absent: tls\.crt does not exist/);
 });
 
-test('open() accepts files with a BOM, CRLF, UTF-16 or comments', async () => {
+test('open() accepts files with a BOM, CRLF or comments', async () => {
   const encodings: readonly ((pem: string) => Buffer)[] = [
     (pem) => Buffer.from(`\ufeff${pem.replaceAll('\n', '\r\n')}`),
-    (pem) => Buffer.from(`\ufeff${pem.replaceAll('\n', '\r\n')}`, 'utf16le'),
-    (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le').swap16(),
     (pem) => Buffer.from(`Bag Attributes\nsubject=CN = é\n${pem.trimEnd()}`),
   ];
   for (const encode of encodings) {

@@ -3,6 +3,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MatrixError } from '../kernel/errors.ts';
+import { textOf } from '../kernel/file-text.ts';
 
 /** The contents of tls.crt, tls.key and ca.crt, as ASCII text. */
 export interface TlsFiles {
@@ -29,12 +30,12 @@ export async function readTlsFiles(directory: string): Promise<TlsFiles> {
   };
 }
 
-/** Rejects with the error of the file system, which the caller translates. */
+/** Rejects with an error that does not name the file's purpose, so the caller translates it. */
 export async function readPem(path: string): Promise<string> {
   const info = await stat(path);
   if (!info.isFile() || info.size > FILE_BYTES_MAX) throw new Error('not a file of up to 1MiB');
-  // PEM is ASCII, so dropping all other bytes removes a BOM and converts UTF-16 and CRLF.
-  return (await readFile(path, 'latin1')).replace(/[^\n -~]/g, '');
+  // PEM is ASCII. Dropping other characters converts CRLF, and changes only comments.
+  return textOf(await readFile(path)).replace(/[^\n -~]/g, '');
 }
 
 async function readNodeFile(

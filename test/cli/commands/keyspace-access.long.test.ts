@@ -112,7 +112,7 @@ test('a client authority is read as people save it, and removed', async (context
   const read = (name: string) => readFile(join(directory, name), 'utf8');
   const text = `\ufeff${await read('ca.key')}${await read('ca.crt')}`.replaceAll('\n', '\r\n');
   const file = join(directory, 'saved.pem');
-  await writeFile(file, text, 'utf16le');
+  await writeFile(file, text);
   assert.deepEqual(await authSettingsOf({ clientCa: file }), {
     authEnabled: true,
     clientAuthorities: await read('ca.crt'),

@@ -25,10 +25,6 @@ function raw(text: string): string {
   return toMapKey(utf8(text));
 }
 
-function utf16(text: string): Buffer {
-  return Buffer.from(`\ufeff${text}`, 'utf16le');
-}
-
 test('the output of etcdctl and Consul is detected and decoded', async () => {
   assert.deepEqual(await readInput(sample('etcd')), {
     entries: [
@@ -44,13 +40,13 @@ test('the output of etcdctl and Consul is detected and decoded', async () => {
   assert.deepEqual(await readInput(sample('consul-empty')), { entries: [] });
 });
 
-test('a BOM, CRLF, UTF-16, blank lines and chunk boundaries do not change the result', async () => {
+test('a BOM, CRLF, blank lines and chunk boundaries do not change the result', async () => {
   const lines = `{"key":"é🔑","value":"\ufeffx"}\n${GOOD}\n`;
   for (const clean of [lines, sample('etcd'), sample('consul')]) {
     const expected = await readInput(clean);
     assert.equal(expected.fault, undefined);
     const windows = `\r\n${clean.replaceAll('\n', '\r\n \r\n')}`;
-    const variants = [`\ufeff${windows}`, clean.trimEnd(), utf16(windows), utf16(clean).swap16()];
+    const variants = [`\ufeff${windows}`, clean.trimEnd()];
     for (const variant of variants) {
       for (const chunkBytes of [1, 3, 4096]) {
         assert.deepEqual(await readInput(variant, { chunkBytes }), expected);
@@ -99,12 +95,9 @@ test('a bad line is reported with its number and cause, after the lines before i
   }
 });
 
-test('invalid UTF-16 is reported at its line', async () => {
-  const expected = { entries: [['a', '1']], fault: 'line 2: it is not valid UTF-16' };
-  assert.deepEqual(await readInput(utf16(`${GOOD}\n{"key":"\udc00"}\n`)), expected);
-  assert.deepEqual(await readInput(utf16(`${GOOD}\n${GOOD}`).subarray(0, -1)), expected);
-  const { fault } = await readInput(Buffer.from(GOOD, 'utf16le'));
-  assert.match(fault ?? '', /^input: it is UTF-16 without a byte-order mark/);
+test('UTF-16 is rejected with the remedy', async () => {
+  const expected = { entries: [], fault: 'input: it is not valid UTF-8: save it as UTF-8' };
+  assert.deepEqual(await readInput(Buffer.from(`\ufeff${GOOD}`, 'utf16le')), expected);
 });
 
 test('a line is rejected as soon as it passes the limit', () => {

@@ -13,7 +13,7 @@ import { type Target, target } from '../target.ts';
 const LINE = '{"key":"caf\\u00e9","value":"\u{1f511}","version":7}';
 const SAMPLES = [
   utf8(`${LINE}\r\n\n{"key":"/w==","value":"","encoding":"base64"}\n`),
-  Buffer.from(`\ufeff${LINE}\r\n${LINE}`, 'utf16le'),
+  utf8(`\ufeff${LINE}\r\n${LINE}`),
   utf8(`{"items":[${LINE}],"next":"AQBr"}{"items":[${LINE},${LINE}]}`),
   ...['etcd', 'consul'].map((name) =>
     readFileSync(new URL(`../../cli/import-export/samples/${name}.txt`, import.meta.url)),

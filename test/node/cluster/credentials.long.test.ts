@@ -308,7 +308,7 @@ test('the key file is reloaded as people save it, and removing a key ends its to
   await assertAll(old, /^OK$/);
 
   const json = JSON.stringify({ keys: [second.jwk] }, null, 2).replaceAll('\n', '\r\n');
-  assert.equal(await save(Buffer.from(`\ufeff${json}`, 'utf16le')), undefined);
+  assert.equal(await save(Buffer.from(`\ufeff${json}`)), undefined);
   await assertAll(
     old,
     /^UNAUTHENTICATED: .*key that signed the service account token is no longer/,
