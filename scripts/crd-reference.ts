@@ -10,6 +10,7 @@ export const CRD_REFERENCE_PATH = join(ROOT, 'docs/reference/crd.md');
 export const BACKUP_REFERENCE_PATH = join(ROOT, 'docs/reference/crd-backup.md');
 export const KEYSPACE_REFERENCE_PATH = join(ROOT, 'docs/reference/crd-keyspace.md');
 export const BACKUP_KINDS = ['MatrixKVBackup', 'MatrixKVRestore'] as const;
+const STANDARD_CONDITION_FIELD = /^status\.conditions\[\]\.(?!type$)/;
 
 /** The parts of an OpenAPI schema that the page shows. */
 export interface Schema {
@@ -20,11 +21,8 @@ export interface Schema {
   readonly enum?: readonly unknown[];
   readonly minimum?: number;
   readonly maximum?: number;
-  readonly minLength?: number;
-  readonly maxLength?: number;
   readonly maxItems?: number;
   readonly maxProperties?: number;
-  readonly pattern?: string;
   readonly required?: readonly string[];
   readonly properties?: Readonly<Record<string, Schema>>;
   readonly additionalProperties?: Schema;
@@ -57,8 +55,9 @@ export function fieldsOf(root: Schema): readonly Field[] {
 
 export function renderCrdReference(root: Schema): string {
   const fields = fieldsOf(root);
+  const shown = withoutRepeats(fields, new Map());
   const below = (prefix: string): readonly Field[] =>
-    fields.filter(({ path }) => path.startsWith(prefix));
+    shown.filter(({ path }) => path.startsWith(prefix));
   const [prophet, data] = [below('spec.prophet.'), below('spec.data.')];
   const general = below('spec.').filter((field) => ![...prophet, ...data].includes(field));
   const validated = [{ path: '', schema: root, isRequired: true }, ...fields];
@@ -90,18 +89,10 @@ ${statusTable(below('status.'))}
 
 ## Validation rules
 
-The API server enforces these CEL rules in addition to the limits above. The Helm chart adds admission policies that
-reject malformed quantities in a \`template\`, unknown resource names, and requests above their limits.
+The API server enforces these rules, and the lengths and patterns of strings in [the CRD](../../${CRD_PATH}).
+The Helm chart adds admission policies that reject malformed quantities in a \`template\`, unknown resource names, and requests above their limits.
 
 ${ruleTable(validated)}
-
-### Expressions
-
-The CEL expressions of the rules above, and the patterns of fields that have one:
-
-\`\`\`
-${validated.flatMap(expressionsOf).join('\n')}
-\`\`\`
 `;
 }
 
@@ -122,35 +113,29 @@ It is a namespaced resource of \`matrixkv.io/v1alpha1\`, with the short name \`m
 }
 
 function renderKinds(head: string, kinds: readonly string[]): string {
+  const listed = new Map<string, string>();
   const sections = kinds.map((kind) => {
     const root = readCrdSchema(kind);
     const fields = fieldsOf(root);
     const validated = [{ path: '', schema: root, isRequired: true }, ...fields];
-    const text = `## ${kind}
+    const shown = withoutRepeats(fields, listed);
+    return `## ${kind}
 
 ${root.description}
 
-${specTable(fields.filter(({ path }) => path.startsWith('spec.')))}
+${specTable(shown.filter(({ path }) => path.startsWith('spec.')))}
 
-${statusTable(fields.filter(({ path }) => path.startsWith('status.')))}
+${statusTable(shown.filter(({ path }) => path.startsWith('status.')))}
 
 ${ruleTable(validated)}
 `;
-    return { text, expressions: [`# ${kind}`, ...validated.flatMap(expressionsOf)] };
   });
   return `<!-- Generated from deploy/crds by \`npm run gen\`. Do not edit. -->
 
 ${head}
+[The CRDs](../../deploy/crds) also limit the lengths and patterns of strings.
 
-${sections.map(({ text }) => text).join('\n')}
-## Expressions
-
-The CEL expressions of the rules above, and the patterns of fields that have one:
-
-\`\`\`
-${sections.flatMap(({ expressions }) => expressions).join('\n')}
-\`\`\`
-`;
+${sections.join('\n')}`;
 }
 
 function descendantsOf(parent: Schema, prefix: string): readonly Field[] {
@@ -164,19 +149,47 @@ function descendantsOf(parent: Schema, prefix: string): readonly Field[] {
   });
 }
 
+/**
+ * Leaves out the fields of an object if the page has listed the same ones for another object.
+ * `listed` maps those fields to the path of that object.
+ */
+function withoutRepeats(fields: readonly Field[], listed: Map<string, string>): readonly Field[] {
+  const shown: Field[] = [];
+  let repeated: string | undefined;
+  for (const field of fields) {
+    const { path, schema } = field;
+    if (repeated !== undefined && path.startsWith(`${repeated}.`)) continue;
+    const children = JSON.stringify([schema.properties, schema.required]);
+    const first = listed.get(children);
+    if (first === undefined) {
+      if (schema.properties !== undefined) listed.set(children, path);
+      shown.push(field);
+    } else {
+      const description = `${schema.description} It has the fields of ${code(first)} above.`;
+      shown.push({ ...field, schema: { ...schema, description } });
+      repeated = path;
+    }
+  }
+  return shown;
+}
+
 function specTable(fields: readonly Field[]): string {
   const rows = fields.map((field) => {
     const { path, schema } = field;
-    return [code(path), typeOf(schema), defaultOf(field), limitsOf(schema), descriptionOf(schema)];
+    const type = [typeOf(schema), ...limitsOf(schema)].join(', ');
+    return [code(path), type, defaultOf(field), descriptionOf(schema)];
   });
-  return table(['Field', 'Type', 'Default', 'Limits', 'Description'], rows);
+  return table(['Field', 'Type', 'Default', 'Description'], rows);
 }
 
+/** Only the operator writes the status, so its size limits do not concern the reader. */
 function statusTable(fields: readonly Field[]): string {
-  const rows = fields.map(({ path, schema }) => {
-    return [code(path), typeOf(schema), limitsOf(schema), descriptionOf(schema)];
-  });
-  return table(['Field', 'Type', 'Limits', 'Description'], rows);
+  const rows = fields
+    .filter(({ path }) => !STANDARD_CONDITION_FIELD.test(path))
+    .map(({ path, schema }) => [code(path), typeOf(schema), descriptionOf(schema)]);
+  return `${table(['Field', 'Type', 'Description'], rows)}
+
+A condition also has Kubernetes' \`status\`, \`reason\`, \`message\`, \`lastTransitionTime\` and \`observedGeneration\`.`;
 }
 
 /** Fields that share a rule, such as those of the two components, share a row. */
@@ -195,14 +208,8 @@ function ruleTable(fields: readonly Field[]): string {
   return table(['Applies to', 'Requirement'], rows);
 }
 
-function expressionsOf({ path, schema }: Field): readonly string[] {
-  const rules = (schema['x-kubernetes-validations'] ?? []).map(({ rule }) => rule);
-  const pattern = schema.pattern ?? schema.additionalProperties?.pattern;
-  const lines = pattern === undefined ? rules : [...rules, `pattern: ${pattern}`];
-  return lines.length === 0 ? [] : [path || '(the resource)', ...lines.map((line) => `  ${line}`)];
-}
-
 function typeOf(schema: Schema): string {
+  if (schema.enum !== undefined) return schema.enum.map(code).join(', ');
   if (schema.additionalProperties !== undefined) {
     return `map of ${typeOf(schema.additionalProperties)}`;
   }
@@ -219,19 +226,12 @@ function defaultOf({ schema, isRequired }: Field): string {
   return schema.default === undefined || schema.type === 'object' ? '' : code(schema.default);
 }
 
-function limitsOf(schema: Schema): string {
-  const values = schema.additionalProperties && limitsOf(schema.additionalProperties);
+function limitsOf(schema: Schema): readonly string[] {
   return [
-    schema.enum?.map(code).join(', '),
     rangeOf(schema.minimum, schema.maximum),
-    rangeOf(schema.minLength, schema.maxLength, ' characters'),
     rangeOf(undefined, schema.maxItems, ' items'),
     rangeOf(undefined, schema.maxProperties, ' entries'),
-    schema.pattern && '[pattern](#expressions)',
-    values && `values: ${values}`,
-  ]
-    .filter(Boolean)
-    .join('; ');
+  ].filter(Boolean);
 }
 
 function rangeOf(min: number | undefined, max: number | undefined, unit = ''): string {
