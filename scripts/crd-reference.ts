@@ -116,9 +116,8 @@ function renderKinds(head: string, kinds: readonly string[]): string {
   const listed = new Map<string, string>();
   const sections = kinds.map((kind) => {
     const root = readCrdSchema(kind);
-    const fields = fieldsOf(root);
-    const validated = [{ path: '', schema: root, isRequired: true }, ...fields];
-    const shown = withoutRepeats(fields, listed);
+    const shown = withoutRepeats(fieldsOf(root), listed);
+    const validated = [{ path: '', schema: root, isRequired: true }, ...shown];
     return `## ${kind}
 
 ${root.description}
