@@ -11,14 +11,14 @@ const { cluster, create, pairs, put, watch } = await startKeyspaces();
 await create('k');
 
 test("kube-apiserver's repeated progress requests get responses while the feed lags", async (t) => {
-  const { read } = KeyspaceRouter.prototype;
+  const { poll } = KeyspaceRouter.prototype;
   const { clock } = cluster.member('n4');
-  async function readSlowly(this: KeyspaceRouter, ...args: Parameters<typeof read>) {
-    const reply = await read.apply(this, args);
-    if (args[1] === 'history') await sleep(clock, 300);
+  async function pollSlowly(this: KeyspaceRouter, ...args: Parameters<typeof poll>) {
+    const reply = await poll.apply(this, args);
+    await sleep(clock, 300);
     return reply;
   }
-  t.mock.method(KeyspaceRouter.prototype, 'read', readSlowly);
+  t.mock.method(KeyspaceRouter.prototype, 'poll', pollSlowly);
   const watching = await watch({ key: utf8('quiet') });
   const progress = () => watching.responses.at(-1)?.header?.revision ?? 0;
   const revisions: number[] = [];

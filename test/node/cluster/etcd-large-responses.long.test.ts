@@ -120,18 +120,16 @@ async function openJson(path: string, body: object, isFast = true): Promise<Inco
 
 /** Passes each page that the node gets from the leader, numbered from 1, to `change`. */
 function onPages(t: TestContext, change: (page: object, number: number) => void): void {
-  const { read } = KeyspaceRouter.prototype;
   let pages = 0;
-  async function changed(this: KeyspaceRouter, ...args: Parameters<typeof read>) {
-    const reply = await read.apply(this, args);
-    const [{ case: type, value }] = args;
-    if (type === 'range' || (type === 'history' && value.watch !== undefined)) {
+  for (const name of ['range', 'continueRange', 'backlog'] as const) {
+    const read = KeyspaceRouter.prototype[name];
+    t.mock.method(KeyspaceRouter.prototype, name, async function (this: never, ...args: never[]) {
+      const reply = await Reflect.apply(read, this, args);
       pages += 1;
-      change(reply.value as object, pages);
-    }
-    return reply;
+      change(reply.value, pages);
+      return reply;
+    });
   }
-  t.mock.method(KeyspaceRouter.prototype, 'read', changed);
 }
 
 const failAt = (t: TestContext, page: number, error: Error = etcdError('noLeader')) =>

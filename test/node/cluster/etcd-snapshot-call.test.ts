@@ -72,10 +72,10 @@ test('a lease that ends while the snapshot begins is part of it, and ends soon',
   await call(leaseGrant, { ID: 1n, TTL: 600 });
   await call(leaseGrant, { ID: -2n, TTL: 700 });
   await call(KV.methods.put, { key: utf8('held'), lease: 1n });
-  const { read } = KeyspaceRouter.prototype;
-  t.mock.method(KeyspaceRouter.prototype, 'read', async function (this: never, ...args: never[]) {
-    if (args[1] === 'leases') await begin(leaseRevoke, { ID: 1n });
-    return await Reflect.apply(read, this, args);
+  const { leases } = KeyspaceRouter.prototype;
+  t.mock.method(KeyspaceRouter.prototype, 'leases', async function (this: never, ...args: never[]) {
+    await begin(leaseRevoke, { ID: 1n });
+    return await Reflect.apply(leases, this, args);
   });
   const file = await (await stalledSnapshot()).finish();
   assert.ok([...file.keys()].some(({ lease }) => lease === 1n));
@@ -112,14 +112,12 @@ test('a sorted range is sorted once, even if its last keys take several pages', 
 
 test('a snapshot fails if its keyspace is replaced before it has the leases', async (t) => {
   await create('replaced');
-  const { read } = KeyspaceRouter.prototype;
+  const { leases } = KeyspaceRouter.prototype;
   const [reached, replaced] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  t.mock.method(KeyspaceRouter.prototype, 'read', async function (this: never, ...args: never[]) {
-    if (args[1] === 'leases') {
-      reached.resolve();
-      await replaced.promise;
-    }
-    return await Reflect.apply(read, this, args);
+  t.mock.method(KeyspaceRouter.prototype, 'leases', async function (this: never, ...args: never[]) {
+    reached.resolve();
+    await replaced.promise;
+    return await Reflect.apply(leases, this, args);
   });
   const snapshot = stream(Maintenance.methods.snapshot, { keyspace: 'replaced' });
   snapshot.send({});

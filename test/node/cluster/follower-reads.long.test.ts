@@ -184,13 +184,13 @@ test('a follower serves several pages, and starts again if a trim overtakes them
   assert.equal((await call(range, ALL, FOLLOWER)).kvs.length, KEYS.length);
   assert.deepEqual(sent, ['index of 1']);
   const resumed = Promise.withResolvers<void>();
-  const { read } = KeyspaceRouter.prototype;
+  const { continueRange } = KeyspaceRouter.prototype;
   t.mock.method(
     KeyspaceRouter.prototype,
-    'read',
-    async function (this: KeyspaceRouter, ...all: Parameters<typeof read>) {
-      if (all[0].case === 'range' && all[0].value.offset > 0) await resumed.promise;
-      return await read.apply(this, all);
+    'continueRange',
+    async function (this: KeyspaceRouter, ...all: Parameters<typeof continueRange>) {
+      if (all[0].offset > 0) await resumed.promise;
+      return await continueRange.apply(this, all);
     },
   );
   const paused = begin(range, ALL, FOLLOWER);

@@ -107,15 +107,17 @@ for (const page of ['first', 'last'])
   test(`a repeated ${page} page changes no safe point`, async (t) => {
     await fill(KEYS.slice(0, 3));
     const slow = stream(rangeStream);
-    const { read } = KeyspaceRouter.prototype;
     let resume: (() => void) | undefined;
-    t.mock.method(KeyspaceRouter.prototype, 'read', async function (this: never, ...args: never[]) {
-      resume ??= slow.stall();
-      const reply = await Reflect.apply(read, this, args);
-      const { isLast, count } = reply.value as KeyspaceRangePage;
-      const isRepeated = page === 'last' ? isLast : count > 0;
-      return isRepeated ? await Reflect.apply(read, this, args) : reply;
-    });
+    for (const name of ['range', 'continueRange'] as const) {
+      const read = KeyspaceRouter.prototype[name];
+      t.mock.method(KeyspaceRouter.prototype, name, async function (this: never, ...args: never[]) {
+        resume ??= slow.stall();
+        const reply = await Reflect.apply(read, this, args);
+        const { isLast, count } = reply.value as KeyspaceRangePage;
+        const isRepeated = page === 'last' ? isLast : count > 0;
+        return isRepeated ? await Reflect.apply(read, this, args) : reply;
+      });
+    }
     slow.send(ALL);
     await cluster.until(() => slow.responses.length > 0, 'the first page is read');
     await call(range, ALL);

@@ -90,19 +90,15 @@ export class LeaseCalls {
     context: KeyspaceContext,
   ): Promise<LeaseTimeToLiveResponse> {
     return withinBudget(context, async () => {
-      const reply = await this.#options.router.read({ case: 'lease', value }, 'lease', context);
+      const reply = await this.#options.router.lease(value, context);
       return { ...reply.value, header: reply.header };
     });
   }
 
   list(context: KeyspaceContext): Promise<LeaseLeasesResponseInit> {
     return withinBudget(context, async () => {
-      const { router } = this.#options;
-      const call = { case: 'leases', value: false } as const;
-      const { header, value } = await router.read(call, ['leaseIds', 'leases'], context);
-      if (value instanceof Uint8Array) return { header, leases: unpackIds(view(value)) };
-      const leases = value.leases.toSorted((a, b) => a.deadline - b.deadline);
-      return { header, leases: leases.map(({ id }) => ({ ID: id })) };
+      const { header, value } = await this.#options.router.leaseIds(context);
+      return { header, leases: unpackIds(view(value)) };
     });
   }
 
@@ -110,7 +106,7 @@ export class LeaseCalls {
   async #renew(ID: bigint, context: KeyspaceContext): Promise<LeaseKeepAliveResponse> {
     const { router } = this.#options;
     try {
-      const { header, value } = await router.command({ case: 'renew', value: ID }, context);
+      const { header, value } = await router.renewLease(ID, context);
       return { header, ID, TTL: value.ttlSeconds };
     } catch (error) {
       if (failureOf(error) !== 'leaseNotFound') throw error;

@@ -16,7 +16,6 @@ import type { MessageCodec } from '../../../../lib/wire/protobuf/message-codec.t
 import type { Method, Service } from '../../../../lib/wire/protobuf/service.ts';
 import { AuthCalls, type AuthCallsOptions } from '../auth/auth-calls.ts';
 import { selectingLogin } from '../auth/selecting-login.ts';
-import { lookUpLimits } from '../client/limit-lookup.ts';
 import type { EtcdCall, EtcdMethod, ResponseSink, UnaryEtcdCall } from '../etcd-call.ts';
 import type { Change } from '../state/auth/change-auth.ts';
 import { WatchStream } from '../watch/watch-stream.ts';
@@ -118,7 +117,7 @@ export function etcdMethods(options: MethodsOptions): readonly EtcdMethod[] {
     ...authMethods(auth),
   ];
   const lookUpRequestBytes = async (keyspace: string): Promise<number> =>
-    (await lookUpLimits(options.leaders, keyspace)).maxRequestBytes;
+    (await options.leaders.limitsOf(keyspace)).maxRequestBytes;
   return [
     ...methods.map((one) => ({ ...one, lookUpRequestBytes })),
     {

@@ -125,9 +125,7 @@ async function sendSnapshot(stream: Stream, users: Uint8Array): Promise<void> {
 }
 
 async function readTtls(stream: Stream, keyspaceId: bigint): Promise<Map<bigint, number>> {
-  const { header, value } = await runBudgeted(stream, (context) =>
-    stream.router.read({ case: 'leases', value: true }, 'leases', context),
-  );
+  const { header, value } = await runBudgeted(stream, (context) => stream.router.leases(context));
   // The keyspace was deleted and created again.
   if (header.clusterId !== keyspaceId) throw etcdError('compacted');
   return new Map(value.leases.map(({ id, ttlSeconds }) => [id, ttlSeconds]));

@@ -202,11 +202,7 @@ export class KeyspaceAdmin implements KeyspaceService {
         neededRevision: 0,
         pageBytes: 0,
       };
-      const call = { case: 'range', value: query } as const;
-      const { router } = this.#options;
-      const { header, value, authTag } = await router.read(call, 'range', context);
-      // The router takes a read with a position for a part of one that it has checked.
-      if (context.identity) await router.auth.confirm(name, context.identity, authTag);
+      const { header, value } = await this.#options.router.range(query, context);
       const [keys, { isLast }] = [[...value.kvs], value];
       return { revision: cursor?.revision ?? header.revision, keys, isLast };
     });
@@ -214,8 +210,7 @@ export class KeyspaceAdmin implements KeyspaceService {
 
   leases(name: string, limit: ReadLimit): Promise<readonly KeyspaceLease[]> {
     return this.#run(name, limit, async (context) => {
-      const call = { case: 'leases', value: true } as const;
-      const { value } = await this.#options.router.read(call, 'leases', context);
+      const { value } = await this.#options.router.leases(context);
       return value.leases.map(({ id, ttlSeconds }) => ({ id, ttlSeconds }));
     });
   }
@@ -249,9 +244,9 @@ export class KeyspaceAdmin implements KeyspaceService {
     { name, source, lastKey }: RequestOf<'readLoaded'>,
     limit: WaitLimit,
   ): Promise<KeyspacePage> {
-    const call = { case: 'loaded', value: { source: checkSource(source), lastKey } } as const;
+    const query = { source: checkSource(source), lastKey };
     return this.#run(name, limit, async (context) => {
-      const { header, value } = await this.#options.router.read(call, 'range', context);
+      const { header, value } = await this.#options.router.loadedRange(query, context);
       return { revision: header.revision, keys: [...value.kvs], isLast: value.isLast };
     });
   }

@@ -81,17 +81,8 @@ export class KeyspaceChanges implements ChangeService {
 
   async #read(query: ChangeQuery, context: KeyspaceContext): Promise<ChangePage> {
     const { name, from, lastRevision, epoch } = query;
-    const router = this.#router;
     const value = { from, lastRevision, watch: EVERY_CHANGE, reader: 0, pageBytes: 0 };
-    // The router neither queues nor authorizes reads of the history.
-    const {
-      header,
-      value: page,
-      authTag,
-    } = await router.enqueue(context, () =>
-      router.read({ case: 'history', value }, 'history', context),
-    );
-    if (context.identity) await router.auth.confirm(name, context.identity, authTag);
+    const { header, value: page } = await this.#router.changes(value, context);
     if (page.compacted > 0) throw etcdError('compacted');
     const isFuture = header.revision < lastRevision;
     if (epoch !== undefined && (isFuture || epoch !== (page.epoch || ZERO_EPOCH.id))) {
@@ -111,8 +102,7 @@ export class KeyspaceChanges implements ChangeService {
 
   /** Looks up the TTL, because the history has no lease grants. It is 0 if the lease has ended. */
   async #lease(id: bigint, context: KeyspaceContext): Promise<KeyspaceLease> {
-    const call = { case: 'lease', value: { ID: id, keys: false } } as const;
-    const { value } = await this.#router.read(call, 'lease', context);
+    const { value } = await this.#router.lease({ ID: id, keys: false }, context);
     return { id, ttlSeconds: value.grantedTTL };
   }
 }

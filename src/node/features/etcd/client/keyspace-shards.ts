@@ -54,9 +54,7 @@ export class KeyspaceShards {
       const { shard } = await prophet.placeKeyspace(request, deadline);
       if (keyspaceOf(shard) === name) return this.#announce(shard, deadline);
       // Split first if this is the first keyspace, or if an old, wide shard covers the name.
-      await router
-        .read({ case: 'split', value: true }, 'description', context)
-        .catch(ignoreNotFound);
+      await router.split(context).catch(ignoreNotFound);
       await sleep(clock, POLL_MS, signal);
     }
   }

@@ -2,6 +2,10 @@
 // that from its own Raft state, but a node may have no replica, so it also probes the leader.
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
+import {
+  type RequestLimits,
+  requestLimitsOf,
+} from '../../../../lib/api/keyspace/request-limits.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import { type Clock, STALL_MS } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -97,6 +101,23 @@ export class LeaderMonitor {
     // Monitors need a response most when the node is overloaded.
     if (local !== undefined && outcome.error instanceof MatrixError) return local;
     throw outcome.error;
+  }
+
+  /**
+   * For a request that exceeds the default limits. They are not cached, or requests would fail just
+   * after a limit was raised. Rejects only with a MatrixError.
+   */
+  async limitsOf(keyspace: string): Promise<RequestLimits> {
+    try {
+      const { state } = (await this.view(keyspace)).value;
+      if (state !== undefined) return requestLimitsOf(state);
+    } catch (error) {
+      // The keyspace is not open.
+      if (error instanceof EtcdError) return requestLimitsOf();
+      throw error;
+    }
+    const text = `Keyspace ${keyspace} has no leader that knows its limits`;
+    throw new MatrixError('UNAVAILABLE', text, { outcome: 'not-applied' });
   }
 
   /** Undefined unless the node has a replica in which the keyspace is open, as in `localView`. */

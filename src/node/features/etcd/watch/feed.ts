@@ -70,13 +70,6 @@ export class Feed {
     while (!signal.aborted) {
       const startedAt = clock.now();
       const deadline = startedAt + HISTORY_WAIT_MS + OVERDUE_MS;
-      const value = {
-        from: after(this.header.revision),
-        lastRevision: 0,
-        watch: undefined,
-        reader: 0,
-        pageBytes: 0,
-      };
       const context = {
         keyspace,
         deadline,
@@ -85,7 +78,7 @@ export class Feed {
         allowsFollower: true,
       } as const;
       try {
-        this.#add(await router.read({ case: 'history', value }, 'history', context));
+        this.#add(await router.poll(after(this.header.revision), context));
         this.isLeaderless = false;
       } catch (error) {
         if (!(error instanceof MatrixError)) throw error;

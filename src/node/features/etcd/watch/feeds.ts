@@ -114,10 +114,9 @@ export class Feeds {
       let bytes = 0;
       for (let from: Position = { revision: firstRevision, subRevision: 0 }; ;) {
         const value = { from, lastRevision, watch, reader, pageBytes: budget?.pieceBytes ?? 0 };
-        const call = { case: 'history', value } as const;
         // Only the leader can keep the history for the rest of a revision.
         const where = { ...context, allowsFollower: from.subRevision === 0 };
-        const { value: page } = await this.#options.router.read(call, 'history', where);
+        const { value: page } = await this.#options.router.backlog(value, where);
         if (page.compacted > 0) return { events: [], lastRevision: 0, compacted: page.compacted };
         events.push(...page.events);
         bytes = page.events.reduce((sum, event) => sum + sizeOfEvent(event), bytes);
@@ -145,8 +144,7 @@ export class Feeds {
         next: async ({ budget, ...context }) => {
           const pageBytes = budget?.pieceBytes ?? 0;
           const value = { from, lastRevision: revision, watch, reader, pageBytes };
-          const read = () =>
-            this.#options.router.read({ case: 'history', value }, 'history', context);
+          const read = () => this.#options.router.backlog(value, context);
           const { value: page } = await this.#reads.run(context, read);
           if (page.compacted > 0) throw etcdError('compacted');
           budget?.claim(page.events.reduce((sum, event) => sum + sizeOfEvent(event), 0));
