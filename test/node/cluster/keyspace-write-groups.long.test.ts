@@ -85,7 +85,7 @@ test('a lone write reaches a local leader before the event loop turns', async (t
   const { leader } = await call(Maintenance.methods.status, {});
   const members = [...cluster.members.values()];
   const node = members.find((one) => one.node.admin.storeId === Number(leader))?.name ?? '';
-  const { mock } = t.mock.method(KeyspaceWrites.prototype, 'run');
+  const { mock } = t.mock.method(KeyspaceWrites.prototype, 'runTransaction');
   for (const count of [1, 2]) {
     const lone = write('lone', { node });
     // The simulated event loop stands still meanwhile.
@@ -137,7 +137,7 @@ test('the writes of a group whose response is lost are applied once', async (t) 
 
 test('after such a group, no rejection claims that nothing was applied', async (t) => {
   const reject = () => Promise.reject(new MatrixError('DISK_FULL', 'The disk is full'));
-  loseResponses(t, () => t.mock.method(KeyspaceWrites.prototype, 'run', reject));
+  loseResponses(t, () => t.mock.method(KeyspaceWrites.prototype, 'runTransaction', reject));
   assert.deepEqual(await endingsOf([1, 2, 3].map(() => write('a'))), ['ok', 'timeout', 'timeout']);
 });
 

@@ -187,9 +187,9 @@ export const KEYSPACES: readonly Mutant[] = [
       },
       // The leader's queue of costly reads would keep that queue short.
       {
-        file: 'node/features/etcd/leader/costly-calls.ts',
-        replace: 'if (cost >= COSTLY_MIN) return',
-        by: "if (cost >= COSTLY_MIN && this.#kind === 'writes') return",
+        file: 'node/features/etcd/leader/keyspace-reads.ts',
+        replace: 'if (cost < COSTLY_MIN) return',
+        by: 'return',
       },
     ],
     scenario: 'hostile-tenant',

@@ -94,6 +94,21 @@ export type EtcdMethod = {
     }
 );
 
+/** Runs the check before each call of the method. It returns undefined if it need not wait. */
+export function withCheck(
+  method: EtcdMethod,
+  check: (call: EtcdCall) => Promise<unknown> | undefined,
+): EtcdMethod {
+  if (method.kind === 'stream') {
+    const run: typeof method.run = (requests, sink, call) =>
+      check(call)?.then(() => method.run(requests, sink, call)) ?? method.run(requests, sink, call);
+    return { ...method, run };
+  }
+  const run: typeof method.run = (request, call) =>
+    check(call)?.then(() => method.run(request, call)) ?? method.run(request, call);
+  return { ...method, run };
+}
+
 const STEP_MS = 10_000;
 /** Long, because memory is freed only as fast as the client reads its other streams. */
 const MEMORY_WAIT_MS = 3_600_000;

@@ -2,12 +2,9 @@
 // methods that the servers offer (ADR 0060).
 
 import type { ChangeService } from '../../../lib/api/keyspace/change-service.ts';
-import { DEFAULT_KEYSPACE } from '../../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
 import type { PolicyService } from '../../../lib/auth/policy-service.ts';
 import type { WaitLimit } from '../../../lib/kernel/budget.ts';
-import type { Clock } from '../../../lib/kernel/clock.ts';
-import { hasCode } from '../../../lib/kernel/errors.ts';
 import type { Random } from '../../../lib/kernel/random.ts';
 import type { KeyspaceReport } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { Router } from '../../core/routing/router.ts';
@@ -15,8 +12,9 @@ import type { VersionGateOptions } from '../../core/routing/version-gate.ts';
 import type { ShardKind } from '../../core/shard/model/state-machine.ts';
 import type { Store } from '../../core/store/store.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
+import { defaultCreator } from './api/default-keyspace.ts';
 import { etcdMethods } from './api/methods.ts';
-import { requiringLeader } from './api/require-leader.ts';
+import { LeaderGuard } from './api/require-leader.ts';
 import { extendingLogin } from './auth/extend-login.ts';
 import { CatalogLink } from './catalog/catalog-link.ts';
 import { VacantShards } from './catalog/vacant-shards.ts';
@@ -30,12 +28,12 @@ import { KeyspaceRouter } from './client/keyspace-router.ts';
 import { KeyspaceShards } from './client/keyspace-shards.ts';
 import { LeaderMonitor } from './client/leader-monitor.ts';
 import type { RevisionFloorOptions } from './client/revision-floor.ts';
-import { type EtcdCall, type EtcdMethod, stepOf, type UnaryEtcdCall } from './etcd-call.ts';
+import { type EtcdMethod, withCheck } from './etcd-call.ts';
 import { KeyspaceAddresses } from './keyspace-addresses.ts';
+import { reachedLimits } from './leader/description.ts';
 import { cacheBytesOf, KeyValueCache } from './leader/key-value-cache.ts';
 import { KeyspaceLeader } from './leader/keyspace-leader.ts';
 import { KEYSPACE, KEYSPACE_READ } from './leader/keyspace-operations.ts';
-import { reachedLimits } from './leader/reached-limits.ts';
 import { SpaceReview } from './leader/space-review.ts';
 import type { AuthState } from './state/auth/auth-state.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
@@ -128,7 +126,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     memberId,
   });
   const sentEvents = store.context.observer.metrics.series('matrixkv_watch_events_total');
-  const plain = etcdMethods({
+  const methods = etcdMethods({
     ...options,
     router,
     keys,
@@ -138,12 +136,21 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     ports,
     sentEvents,
   });
-  const parts = { clock, keyspaces, leaders };
-  const methods = options.createsDefault ? creatingDefault(plain, parts) : plain;
   const hosts = new HostNames({ clock, auth: router.auth, shards, leaders });
+  const leaderGuard = new LeaderGuard(clock, leaders);
+  const createDefault = defaultCreator(clock, keyspaces, leaders);
+  /** A call passes these from the last to the first. */
+  const layers = [
+    (one: EtcdMethod) => (options.createsDefault ? withCheck(one, createDefault) : one),
+    (one: EtcdMethod) => leaderGuard.guard(one),
+    (one: EtcdMethod) => extendingLogin(one, clock),
+    (one: EtcdMethod) => countRequests(one, usage),
+    (one: EtcdMethod) => hosts.guard(one),
+  ];
   return {
-    methods: requiringLeader(methods, parts).map((one) =>
-      hosts.guard(countRequests(extendingLogin(one, clock), usage)),
+    // A login passes none, because a stranger must neither learn of a keyspace nor count against it.
+    methods: methods.map((one) =>
+      one.isPublic === true ? one : layers.reduce((inner, layer) => layer(inner), one),
     ),
     keyspaces,
     changes: new KeyspaceChanges(router, options),
@@ -161,43 +168,4 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     },
     close: () => feeds.close(),
   };
-}
-
-/** Each process creates `default` once, so a deleted one stays deleted until a node restarts. */
-function creatingDefault(
-  methods: readonly EtcdMethod[],
-  {
-    clock,
-    keyspaces,
-    leaders,
-  }: Pick<InstalledEtcd, 'keyspaces' | 'leaders'> & { readonly clock: Clock },
-): readonly EtcdMethod[] {
-  let creation: Promise<unknown> | undefined;
-  const prepare = async (call: EtcdCall): Promise<void> => {
-    if (call.keyspace !== DEFAULT_KEYSPACE) return;
-    // An attempt to create it would need a quorum, which `Status` must not wait for.
-    if (creation === undefined && leaders.localView(DEFAULT_KEYSPACE) !== undefined)
-      creation = Promise.resolve();
-    // The creation ignores this call's signal, because other calls wait for it too.
-    const { deadline } = stepOf(call, clock);
-    creation ??= keyspaces.create({ name: DEFAULT_KEYSPACE }, { deadline }).catch((error) => {
-      if (hasCode(error, 'PRECONDITION_FAILED')) return;
-      creation = undefined;
-      throw error;
-    });
-    await creation;
-  };
-  return methods.map((one): EtcdMethod => {
-    if (one.isPublic === true) return one;
-    return one.kind === 'stream'
-      ? {
-          ...one,
-          run: (requests, sink, call) => prepare(call).then(() => one.run(requests, sink, call)),
-        }
-      : {
-          ...one,
-          run: (request: never, call: UnaryEtcdCall) =>
-            prepare(call).then(() => one.run(request, call)),
-        };
-  });
 }

@@ -6,7 +6,7 @@ import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { invalid } from '../../../../lib/kernel/errors.ts';
 import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
 import type { CatalogEntry } from '../../../prophet/protocol.ts';
-import type { EtcdCall, EtcdMethod, UnaryEtcdCall } from '../etcd-call.ts';
+import { type EtcdCall, type EtcdMethod, withCheck } from '../etcd-call.ts';
 import { ignoreNotFound } from '../etcd-error.ts';
 import type { AuthCopies } from './auth-copies.ts';
 import type { KeyspaceShards } from './keyspace-shards.ts';
@@ -45,21 +45,8 @@ export class HostNames {
     this.#options = options;
   }
 
-  /** A login is exempt, because a stranger must not learn which keyspaces exist. */
-  guard(one: EtcdMethod): EtcdMethod {
-    if (one.isPublic === true) return one;
-    if (one.kind === 'stream') {
-      const run: typeof one.run = (requests, sink, call) =>
-        call.rival === undefined
-          ? one.run(requests, sink, call)
-          : this.check(call).then(() => one.run(requests, sink, call));
-      return { ...one, run };
-    }
-    const run = (request: never, call: UnaryEtcdCall): Promise<object> =>
-      call.rival === undefined
-        ? one.run(request, call)
-        : this.check(call).then(() => one.run(request, call));
-    return { ...one, run };
+  guard(method: EtcdMethod): EtcdMethod {
+    return withCheck(method, (call) => (call.rival === undefined ? undefined : this.check(call)));
   }
 
   /** Rejects if the host name counts. The call must be authorized for its own keyspace. */

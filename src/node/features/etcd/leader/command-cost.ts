@@ -3,7 +3,9 @@
 // so no result depends on it.
 
 import { toMapKey } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { ITEM_COST, RECORD_COST } from '../../../../lib/kernel/steps.ts';
+import { SerialQueues } from '../../../../lib/retry/serial-queues.ts';
 import {
   type Compare,
   Compare_CompareTarget,
@@ -15,6 +17,7 @@ import { HELD_BYTES_MAX, PAGE_BYTES, PAGE_KEYS } from '../etcd-limits.ts';
 import type { KeyIndex } from '../state/keys/key-index.ts';
 import { rangeOf } from '../state/positions.ts';
 import type { Transaction } from '../state/transaction.ts';
+import type { Leader } from './leader-call.ts';
 import { isFiltered } from './range-order.ts';
 
 export interface CommandCost {
@@ -24,12 +27,20 @@ export interface CommandCost {
   total: number;
 }
 
+/** From this cost on, a call waits among the costly ones, where cheap calls overtake it. */
+export const COSTLY_MIN = 16 * RECORD_COST;
 /** The cost of about one turn's slice. */
-export const SLICE_COST = 4 * 1024 * 1024;
+const SLICE_COST = 4 * 1024 * 1024;
 /** The index estimates 0 keys for a range within one of its chunks. */
 const RANGE_KEYS_MIN = 16;
 /** A sort compares each key a few times. */
 const SORTED_KEY_COST = 4 * ITEM_COST;
+
+/** A queue for each leader that starts only the calls that can finish in time (ADR 0067). */
+export function leaderQueues(clock: Clock, calls: string): SerialQueues<Leader> {
+  const awaited = (): string => `${calls} of its keyspace`;
+  return new SerialQueues({ clock, awaited, costMax: 2 * SLICE_COST, heavyCost: SLICE_COST });
+}
 
 /** Counts all branches. Range operations are free here, because separate calls read them. */
 export function estimateCost(transaction: Transaction, index: KeyIndex): CommandCost {

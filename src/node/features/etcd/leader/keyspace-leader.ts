@@ -9,14 +9,12 @@ import type { ShardId } from '../../../../lib/kernel/ids.ts';
 import { isNarrow } from '../../../../lib/kernel/native-range.ts';
 import type { Random } from '../../../../lib/kernel/random.ts';
 import {
-  type KeyspaceAuthSummary,
   type KeyspaceCommand,
   KeyspacePhase,
   type KeyspaceResponse,
   type KeyspaceState,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ShardKind, StateMachine } from '../../../core/shard/model/state-machine.ts';
-import type { Replica } from '../../../core/shard/replica.ts';
 import { ShardAccess, type ShardAddress } from '../../../core/store/shard-access.ts';
 import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { DiskAdmission } from '../../../core/store/space/disk-admission.ts';
@@ -25,15 +23,14 @@ import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { CatalogLink } from '../catalog/catalog-link.ts';
 import { etcdError, failureOf } from '../etcd-error.ts';
 import type { KeyspaceAddresses } from '../keyspace-addresses.ts';
-import type { AuthState } from '../state/auth/auth-state.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import type { ThreadShare } from '../thread-share.ts';
+import { describe } from './description.ts';
 import { Housekeeping } from './housekeeping.ts';
 import type { KeyValueCache } from './key-value-cache.ts';
 import { KeyspaceReads, positionOf } from './keyspace-reads.ts';
 import { KeyspaceWrites } from './keyspace-writes.ts';
-import { type Call, hasReached, type KeyspaceCall, type Leader, respond } from './leader-call.ts';
-import { reachedLimits } from './reached-limits.ts';
+import { type Call, hasReached, type KeyspaceCall, type Leader } from './leader-call.ts';
 import { splitOff } from './split-off.ts';
 
 export interface KeyspaceLeaderOptions extends StoreContext {
@@ -66,13 +63,24 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
   readonly #polls = new Map<ShardId, Set<() => void>>();
 
   constructor(options: KeyspaceLeaderOptions) {
+    const { clock, random, flushed, enqueue, disk, memory, thread, cache, clusterVersion } =
+      options;
+    const shards = new ShardAccess(options.kind, options);
+    const housekeepingOf = (leader: Leader): Housekeeping => this.#housekeepingOf(leader);
     this.kind = options.kind;
     this.addresses = options.addresses;
     this.#options = options;
-    this.#shards = new ShardAccess(options.kind, options);
-    const housekeepingOf = (leader: Leader): Housekeeping => this.#housekeepingOf(leader);
-    this.#reads = new KeyspaceReads({ ...options, shards: this.#shards, housekeepingOf });
-    this.#writes = new KeyspaceWrites({ ...options, shards: this.#shards });
+    this.#shards = shards;
+    this.#reads = new KeyspaceReads({ clock, shards, flushed, thread, cache, housekeepingOf });
+    this.#writes = new KeyspaceWrites({
+      clock,
+      random,
+      shards,
+      enqueue,
+      disk,
+      memory,
+      clusterVersion,
+    });
   }
 
   async run(request: KeyspaceCall & ShardAddress, deadline: number): Promise<KeyspaceResponse> {
@@ -160,24 +168,47 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const { case: type, value } = call.call;
     switch (type) {
       case 'command':
-        if (value.action.case === 'retire') return this.#retire(value, call);
-        return value.action.case === 'create'
-          ? this.#create(value, value.action.value, call)
-          : this.#writes.run(value, call);
+        return this.#command(value, call);
       case 'group':
         return this.#writes.runGroup(value, call);
       case 'history':
         return value.lastRevision === 0 ? this.#poll(call) : this.#reads.run(call);
       case 'describe':
-      case 'split': {
-        // A new leader that has not applied the creation yet must not deny the keyspace.
-        const skipsApply = !value && this.#shards.leaderAt(call).machine.isOpen;
-        const options = { deadline: call.deadline, skipsApply };
-        return this.#shards.whenReadable(call, options, (leader) => this.#describe(leader));
-      }
+        return value ? this.#status(call) : this.#probe(call);
+      case 'split':
+        // The keyspace has its shard already.
+        return this.#status(call);
       default:
         return this.#reads.run(call);
     }
+  }
+
+  #command(command: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
+    const { session, action, authTag, user } = command;
+    switch (action.case) {
+      case 'txn':
+        return this.#writes.runTransaction({ session, txn: action.value, authTag, user }, call);
+      case 'create':
+        return this.#create(command, action.value, call);
+      case 'retire':
+        return this.#retire(command, call);
+      default:
+        return this.#writes.runCommand(command, call);
+    }
+  }
+
+  #status(call: Call): Promise<KeyspaceResponse> {
+    return this.#shards.whenReadable(call, { deadline: call.deadline }, (leader) =>
+      describe(leader, this.#options),
+    );
+  }
+
+  /** Does not wait for the commands that are being applied, unless one may create the keyspace. */
+  #probe(call: Call): Promise<KeyspaceResponse> {
+    const skipsApply = this.#shards.leaderAt(call).machine.isOpen;
+    return this.#shards.whenReadable(call, { deadline: call.deadline, skipsApply }, (leader) =>
+      describe(leader, this.#options),
+    );
   }
 
   /** The leader asks Prophet for the name's last revision, as only it knows which shard is used. */
@@ -193,14 +224,15 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const isFenced = isReused && clusterVersion() >= POLICY_FENCE_VERSION;
     const policyRevision = isFenced ? last.policyRevision : 0;
     const value = { ...state, revision: Math.max(state.revision, last.revision), policyRevision };
-    return await this.#writes.run({ ...command, action: { case: 'create', value } }, call);
+    return await this.#writes.runCommand({ ...command, action: { case: 'create', value } }, call);
   }
 
   /** A report makes the shard narrow, and a later one has it dropped. The caller retries. */
   async #retire(command: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
     try {
       // A wide shard may cover a neighbor that Prophet does not know yet.
-      if (isNarrow(this.#shards.leaderAt(call).meta)) return await this.#writes.run(command, call);
+      if (isNarrow(this.#shards.leaderAt(call).meta))
+        return await this.#writes.runCommand(command, call);
       throw new MatrixError('OVERLOADED', `Shard ${call.shardId} is not narrow yet`);
     } finally {
       await this.#options.catalog.report();
@@ -214,7 +246,7 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     const shards = new ShardAccess<StateMachine>(meta ? kindOf(meta) : this.kind, this.#options);
     // A stale replica may have missed the creation of the keyspace.
     const leader = await shards.whenReadable({ ...call, isStaleRead: false }, call, (one) => one);
-    if (call.call.case === 'describe') return this.#describe(leader);
+    if (call.call.case === 'describe') return describe(leader, this.#options);
     if (call.call.case !== 'split') throw etcdError('keyspaceNotFound');
     return await splitOff(shards.leaderAt(call), { ...this.#options, ...call });
   }
@@ -248,36 +280,6 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     });
   }
 
-  #describe(leader: Replica): KeyspaceResponse {
-    const { shardId, meta } = leader;
-    const machine = leader.is(this.kind) ? leader.machine : undefined;
-    const full = leader.is(this.kind) ? reachedLimits(leader, this.#options) : [];
-    const value = {
-      name: keyspaceOf(meta) ?? '',
-      state: machine && { ...machine.state },
-      sizeBytes: machine?.charged.sizeBytes ?? 0,
-      liveBytes: machine?.revisions.live.sizeBytes ?? 0,
-      keys: machine?.revisions.keys ?? 0,
-      leases: machine?.leases.size ?? 0,
-      largestPutBytes: machine?.revisions.largestPutBytes ?? 0,
-      spareKeys: machine?.spare?.revisions.keys ?? 0,
-      spareLeases: machine?.spare?.leases.size ?? 0,
-      shardId,
-      leaderStoreId: this.#options.storeId(),
-      appliedIndex: leader.status().commit,
-      isFull: full.some((limit) => limit !== 'leases'),
-      full,
-      auth: machine && summaryOf(machine.auth),
-      owner: machine?.auth.record.owner,
-      epochs: [...(machine?.epochs ?? [])],
-      restores: [...(machine?.restores ?? [])],
-      indexBytes: machine?.indexBytesOf(machine.charged),
-    };
-    const authTag = machine?.auth.tag ?? 0;
-    const header = leader.is(this.kind) ? respond(leader, { case: undefined }).header : undefined;
-    return { header, sizeBytes: 0, result: { case: 'description', value }, authTag };
-  }
-
   #housekeepingOf(replica: Leader): Housekeeping {
     const known = this.#housekeeping.get(replica);
     if (known !== undefined) return known;
@@ -285,11 +287,4 @@ export class KeyspaceLeader implements ShardService<KeyspaceMachine> {
     this.#housekeeping.set(replica, created);
     return created;
   }
-}
-
-function summaryOf(auth: AuthState): KeyspaceAuthSummary | undefined {
-  const { revision, clientAuthorities: pem } = auth.record;
-  if (revision === 0 && pem === '' && !auth.hasUsersOrRoles) return undefined;
-  const { isEnabled: enabled, users, roles, fingerprints: clientAuthorities } = auth;
-  return { enabled, users: users.size, roles: roles.size, clientAuthorities };
 }

@@ -4,13 +4,17 @@
 
 import { epochAt } from '../../../../lib/api/keyspace/change-service.ts';
 import { SharedLimit } from '../../../../lib/collections/shared-limit.ts';
+import { assert } from '../../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import { cancelled, invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { RECORD_COST, type Steps } from '../../../../lib/kernel/steps.ts';
+import type { QueuedCall } from '../../../../lib/retry/deadline-queue.ts';
+import type { SerialQueues } from '../../../../lib/retry/serial-queues.ts';
 import { RangeRequest_SortTarget, TxnRequest } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import type {
   KeyspaceHistory,
   KeyspaceRange,
+  KeyspaceRangePage,
   KeyspaceResponse,
 } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ShardAccess } from '../../../core/store/shard-access.ts';
@@ -24,8 +28,13 @@ import { checkRevision, planTransaction } from '../state/plan-transaction.ts';
 import { after, isBefore, type Position, rangeOf } from '../state/positions.ts';
 import { decodeTransaction, parseTransaction } from '../state/transaction.ts';
 import type { Lane, ThreadShare } from '../thread-share.ts';
-import { estimateContinuations, estimateCost, estimateRangeCost } from './command-cost.ts';
-import { CostlyCalls, type WeighedCall } from './costly-calls.ts';
+import {
+  COSTLY_MIN,
+  estimateContinuations,
+  estimateCost,
+  estimateRangeCost,
+  leaderQueues,
+} from './command-cost.ts';
 import { readHistoryPage } from './history-page.ts';
 import type { Housekeeping } from './housekeeping.ts';
 import type { KeyValueCache } from './key-value-cache.ts';
@@ -47,19 +56,17 @@ const SORT_BYTES_MAX = 200 * 1024 * 1024;
 export class KeyspaceReads {
   readonly #options: KeyspaceReadsOptions;
   readonly #sortMemory = new SharedLimit(SORT_BYTES_MAX);
-  readonly #costly: CostlyCalls;
+  /** Cheap reads need no such queue, because a late one is dropped before it runs. */
+  readonly #costlyReads: SerialQueues<Leader>;
 
   constructor(options: KeyspaceReadsOptions) {
     this.#options = options;
-    this.#costly = new CostlyCalls(options.clock, 'reads');
+    this.#costlyReads = leaderQueues(options.clock, 'costly reads');
   }
 
   async run(call: Call): Promise<KeyspaceResponse> {
-    const { shards, thread } = this.#options;
-    const start = (leader: Leader): Promise<KeyspaceResponse> =>
-      this.#costly.run(weigh(leader, call), () =>
-        thread.run(call.name, this.#steps(leader, call), laneOf(leader, call)),
-      );
+    const { shards } = this.#options;
+    const start = (leader: Leader): Promise<KeyspaceResponse> => this.#start(leader, call);
     const leader = shards.readerAt(call);
     const position = positionOf(call);
     // Applied changes are committed, so a read of a position that is applied needs no quorum.
@@ -69,6 +76,14 @@ export class KeyspaceReads {
     const { case: type } = call.call;
     const needs = { wantsEngine: type === 'lease', followsCommits: type === 'history' };
     return await shards.whenReadable(call, { deadline: call.deadline, ...needs }, start);
+  }
+
+  #start(leader: Leader, call: Call): Promise<KeyspaceResponse> {
+    const read = (): Promise<KeyspaceResponse> =>
+      this.#options.thread.run(call.name, this.#steps(leader, call), laneOf(leader, call));
+    const cost = costOf(leader, call);
+    if (cost < COSTLY_MIN) return read();
+    return this.#costlyReads.of(leader).run(asQueued(leader, call), read, cost);
   }
 
   *#steps(leader: Leader, call: Call): Steps<KeyspaceResponse> {
@@ -142,7 +157,7 @@ export class KeyspaceReads {
   }
 
   *#range(leader: Leader, query: KeyspaceRange, call: Call): Steps<Result> {
-    const { name, isFollowerRead, isStaleRead } = call;
+    const { name } = call;
     const { flushed, cache, housekeepingOf } = this.#options;
     const { request, position, offset, lastKey, reader, neededRevision, pageBytes } = query;
     const { state, revisions } = leader.machine;
@@ -157,14 +172,11 @@ export class KeyspaceReads {
     };
     try {
       const source = { revisions, flushed, cache, charge };
-      const isFirst = offset === 0 && !query.isRestarted;
+      const isFirst = isFirstPage(query);
       const wanted = { request, position: at, offset, lastKey, isFirst, pageBytes };
-      const steps = readRangePage(wanted, source);
-      const page = yield* this.#holding(leader, at, steps);
-      // A response that cannot restart after a trim needs a safe point, which only the leader has.
-      const mustContinue = position !== undefined || pageBytes > 0;
-      const needsSafePoint = page.totalBytes > HELD_BYTES_MAX || (mustContinue && !page.isLast);
-      if (isFirst && needsSafePoint && (isFollowerRead || isStaleRead)) throw leader.notLeader();
+      const page = yield* this.#holding(leader, at, readRangePage(wanted, source));
+      const isLocal = call.isFollowerRead === true || call.isStaleRead === true;
+      if (isFirst && isLocal && needsSafePoint(query, page)) throw leader.notLeader();
       const needed = neededRevision || (page.isLast ? 0 : at.revision);
       if (needed > 0) housekeepingOf(leader).setSafePoint(reader, needed);
       else housekeepingOf(leader).release(reader);
@@ -215,7 +227,9 @@ export class KeyspaceReads {
         yield next.value;
       }
     } finally {
-      readings.splice(readings.indexOf(position.revision), 1);
+      const at = readings.indexOf(position.revision);
+      assert(at >= 0, 'A read must hold its revision until it ends');
+      readings.splice(at, 1);
     }
   }
 }
@@ -226,6 +240,12 @@ export function positionOf({ call: { case: type, value } }: Call): Position | un
   return type === 'history' ? after(value.lastRevision || (value.from?.revision ?? 0)) : undefined;
 }
 
+/** True for a response that cannot restart after a trim. Only the leader can delay a trim. */
+function needsSafePoint({ position, pageBytes }: KeyspaceRange, page: KeyspaceRangePage): boolean {
+  const mustContinue = position !== undefined || pageBytes > 0;
+  return page.totalBytes > HELD_BYTES_MAX || (mustContinue && !page.isLast);
+}
+
 /** A sort of many keys, as for a snapshot, can take seconds. */
 function laneOf({ machine }: Leader, { call }: Call): Lane {
   const request = call.case === 'range' ? call.value.request : undefined;
@@ -233,18 +253,21 @@ function laneOf({ machine }: Leader, { call }: Call): Lane {
   return machine.revisions.index.estimateKeys(rangeOf(request)) > 0 ? 'long' : 'short';
 }
 
-function weigh(leader: Leader, call: Call): WeighedCall {
-  const { index } = leader.machine.revisions;
-  const { case: type, value } = call.call;
-  if (type !== 'range') {
-    const cost = type === 'evaluate' ? estimateCost(decodeTransaction(value), index).total : 0;
-    return { leader, call, cost };
-  }
-  const cost = estimateRangeCost(value, index);
-  if (cost === 0) return { leader, call, cost };
-  const isContinued = value.offset > 0 || value.isRestarted;
-  const continuations = estimateContinuations(value, index);
-  return { leader, call: { ...call, isContinued, continuations }, cost };
+function costOf({ machine }: Leader, { call: { case: type, value } }: Call): number {
+  const { index } = machine.revisions;
+  if (type === 'range') return estimateRangeCost(value, index);
+  return type === 'evaluate' ? estimateCost(decodeTransaction(value), index).total : 0;
+}
+
+/** The later pages of a range precede new calls, and the first must leave time for them. */
+function asQueued({ machine }: Leader, { call, deadline, signal }: Call): QueuedCall {
+  if (call.case !== 'range') return { deadline, signal };
+  const continuations = estimateContinuations(call.value, machine.revisions.index);
+  return { deadline, signal, isContinued: !isFirstPage(call.value), continuations };
+}
+
+function isFirstPage({ offset, isRestarted }: KeyspaceRange): boolean {
+  return offset === 0 && !isRestarted;
 }
 
 /** Throws if the replica is removed or installs a snapshot, because its records then disappear. */

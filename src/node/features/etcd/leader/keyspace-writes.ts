@@ -1,11 +1,14 @@
 // Admits and proposes the commands of the keyspaces that a store leads.
 
-import { must } from '../../../../lib/kernel/assert.ts';
-import { toMapKey } from '../../../../lib/kernel/bytes.ts';
+import { assert, must } from '../../../../lib/kernel/assert.ts';
+import { toHex, toMapKey } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { EPOCH_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
-import type { Random } from '../../../../lib/kernel/random.ts';
+import type { Term } from '../../../../lib/kernel/ids.ts';
+import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
+import { RECORD_COST } from '../../../../lib/kernel/steps.ts';
+import type { SerialQueues } from '../../../../lib/retry/serial-queues.ts';
 import {
   type KeyspaceCommand,
   KeyspaceOutcome,
@@ -22,15 +25,14 @@ import { encodeKeyspaceCommand, needsTime, SESSION_FAILURES, toResult } from '..
 import { growthOfPuts, indexGrowthOf } from '../state/index-growth.ts';
 import type { KeyspaceMachine } from '../state/keyspace-machine.ts';
 import { decodeTransaction } from '../state/transaction.ts';
-import { estimateCost } from './command-cost.ts';
+import { COSTLY_MIN, estimateCost, leaderQueues } from './command-cost.ts';
 import { isAdmittedMarker } from './compaction-marker.ts';
-import { CostlyCalls } from './costly-calls.ts';
-import { EpochStamps } from './epoch-stamps.ts';
 import { type Call, type Leader, type Result, respond } from './leader-call.ts';
 import { needsMemory, requireRoomToServe } from './space-review.ts';
 
 export interface KeyspaceWritesOptions extends Pick<StoreContext, 'enqueue'> {
   readonly clock: Clock;
+  /** Real randomness, because the id of an epoch must not repeat after a restart. */
   readonly random: Random;
   readonly shards: ShardAccess<KeyspaceMachine>;
   readonly disk: DiskAdmission;
@@ -53,28 +55,33 @@ interface Write extends Proposed {
 
 /** From this size on, a retry waits for its earlier attempt instead of appending a copy. */
 const LARGE_COMMAND_BYTES = 1024;
+const EPOCH_ID_BYTES = 8;
 
 export class KeyspaceWrites {
   readonly #options: KeyspaceWritesOptions;
-  /** Keeps a backlog of costly commands out of the log, where all others would wait for it. */
-  readonly #costly: CostlyCalls;
-  readonly #epochs: EpochStamps;
+  /** A transaction waits in one of these, because it cannot be rejected once it is in the log. */
+  readonly #cheapWrites: SerialQueues<Leader>;
+  readonly #costlyWrites: SerialQueues<Leader>;
+  readonly #epochs = new WeakMap<Leader, { readonly term: Term; readonly id: string }>();
 
   constructor(options: KeyspaceWritesOptions) {
     this.#options = options;
-    this.#costly = new CostlyCalls(options.clock, 'writes');
-    this.#epochs = new EpochStamps(options.random);
+    this.#cheapWrites = leaderQueues(options.clock, 'cheap writes');
+    this.#costlyWrites = leaderQueues(options.clock, 'costly writes');
   }
 
-  async run(command: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
+  async runTransaction(sent: KeyspaceWrite, call: Call): Promise<KeyspaceResponse> {
+    const leader = this.#options.shards.leaderAt(call);
+    const write = this.#weigh(leader, sent);
+    const queues = write.cost >= COSTLY_MIN ? this.#costlyWrites : this.#cheapWrites;
+    return await queues.of(leader).run(call, () => this.#proposeAlone(write, call), write.cost);
+  }
+
+  /** Any other command, such as a lease renewal. It waits in no queue. */
+  async runCommand(command: KeyspaceCommand, call: Call): Promise<KeyspaceResponse> {
     const { session, action, authTag, user } = command;
     const { shards, memory } = this.#options;
-    if (action.case === 'txn') {
-      const leader = shards.leaderAt(call);
-      const write = this.#weigh(leader, { session, txn: action.value, authTag, user });
-      const propose = (): Promise<KeyspaceResponse> => this.#proposeAlone(write, call);
-      return await this.#costly.run({ leader, call, cost: write.cost }, propose);
-    }
+    assert(action.case !== 'txn', 'A transaction must wait for its turn');
     while (needsTime(action) && !shards.leaderAt(call).hasAppliedOwnTerm)
       await shards.whenReadable(call, { deadline: call.deadline, wantsEngine: true }, () => {});
     const growthBytes = indexGrowthOf(action);
@@ -94,8 +101,13 @@ export class KeyspaceWrites {
     const leader = this.#options.shards.leaderAt(call);
     const writes = group.writes.map((write) => this.#weigh(leader, write));
     const cost = writes.reduce((sum, write) => sum + write.cost, 0);
-    const propose = (): Promise<Uint8Array[]> => this.#propose(leader, writes, call);
-    const outcomes = await this.#costly.runAtOnce({ leader, call, cost }, propose);
+    const queue = this.#cheapWrites.of(leader);
+    if (!queue.mayStart(call, cost))
+      throw new MatrixError(
+        'OVERLOADED',
+        'The writes must wait for earlier ones of their keyspace',
+      );
+    const outcomes = await queue.run(call, () => this.#propose(leader, writes, call), cost);
     return respond(leader, { case: 'outcomes', value: { outcomes } });
   }
 
@@ -103,7 +115,7 @@ export class KeyspaceWrites {
     const { machine, term } = leader;
     const { session, action, isExempt, authTag, user } = proposed;
     const timestamp = needsTime(action) ? machine.clock.leaderTime(term) : undefined;
-    const epoch = this.#epochs.next(leader);
+    const epoch = this.#epochOf(leader);
     const allowsEpochs = epoch !== '' && this.#options.clusterVersion() >= EPOCH_VERSION;
     return encodeKeyspaceCommand({
       session,
@@ -118,12 +130,24 @@ export class KeyspaceWrites {
     });
   }
 
+  /** Commands carry a leadership's epoch until the state has it, so it needs no entry of its own. */
+  #epochOf(leader: Leader): string {
+    const { term, machine } = leader;
+    let epoch = this.#epochs.get(leader);
+    if (epoch?.term !== term) {
+      epoch = { term, id: toHex(generateBytes(this.#options.random, EPOCH_ID_BYTES)) };
+      this.#epochs.set(leader, epoch);
+    }
+    return epoch.id === machine.epochs.at(-1)?.id ? '' : epoch.id;
+  }
+
   #weigh({ machine }: Leader, { session, txn, authTag, user }: KeyspaceWrite): Write {
     const { index } = machine.revisions;
     const transaction = decodeTransaction(txn);
     const isExempt = isAdmittedMarker(transaction, index);
     const growthBytes = isExempt ? 0 : growthOfPuts(transaction);
-    const { copiedBytes, total: cost } = estimateCost(transaction, index);
+    const { copiedBytes, total } = estimateCost(transaction, index);
+    const cost = Math.max(total, RECORD_COST);
     const action = { case: 'txn', value: txn } as const;
     return { session, action, isExempt, authTag, user, growthBytes, copiedBytes, cost };
   }

@@ -6,8 +6,6 @@ import { observeRequests } from '../observe-requests.ts';
 import type { UsageMeter } from './usage-meter.ts';
 
 export function countRequests(one: EtcdMethod, usage: UsageMeter): EtcdMethod {
-  // Otherwise a stranger could make any tenant look busy.
-  if (one.isPublic === true) return one;
   if (one.kind === 'stream') {
     return {
       ...one,
