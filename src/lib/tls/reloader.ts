@@ -3,6 +3,7 @@
 
 import { type Clock, every, type Timer } from '../kernel/clock.ts';
 import { MatrixError } from '../kernel/errors.ts';
+import { SharedRuns } from '../kernel/shared-runs.ts';
 
 export interface ReloaderOptions {
   readonly clock: Clock;
@@ -16,8 +17,7 @@ const RELOAD_INTERVAL_MS = 30_000;
 export class Reloader {
   readonly #options: ReloaderOptions;
   readonly #timer: Timer;
-  #running: Promise<void> = Promise.resolve();
-  #queued: Promise<void> | undefined;
+  readonly #loads = new SharedRuns(() => this.#load());
   #problem: string | undefined;
 
   constructor(options: ReloaderOptions) {
@@ -32,12 +32,7 @@ export class Reloader {
 
   /** Reloads run one at a time, and at most one waits. Never rejects. */
   reload(): Promise<void> {
-    this.#queued ??= this.#running.then(() => {
-      this.#queued = undefined;
-      this.#running = this.#load();
-      return this.#running;
-    });
-    return this.#queued;
+    return this.#loads.run();
   }
 
   close(): void {

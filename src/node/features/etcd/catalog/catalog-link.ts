@@ -6,6 +6,7 @@ import { every, type Timer } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../../../../lib/kernel/ids.ts';
 import { isNarrow, isReserved, narrowStart } from '../../../../lib/kernel/native-range.ts';
+import { SharedRuns } from '../../../../lib/kernel/shared-runs.ts';
 import { ignoreCallFailure } from '../../../core/routing/fan-out.ts';
 import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
@@ -34,9 +35,9 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
   readonly kind: ShardKind<KeyspaceMachine>;
   readonly #options: CatalogLinkOptions;
   readonly #leases: ServingLeases;
-  #running: Promise<void> = Promise.resolve();
-  /** Callers share the next report, because the running one may be older than their replica. */
-  #next: Promise<void> | undefined;
+  readonly #reports = new SharedRuns(() =>
+    this.#report().catch(this.#options.store.context.failed),
+  );
   /** The send time of the most recent report that has succeeded or failed. */
   #sentAt = NEVER;
   #hasFailed = false;
@@ -94,12 +95,7 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
 
   /** Resolves when a report that starts after this call has ended. Never rejects. */
   report(): Promise<void> {
-    this.#next ??= this.#running.then(() => {
-      this.#next = undefined;
-      this.#running = this.#report().catch(this.#options.store.context.failed);
-      return this.#running;
-    });
-    return this.#next;
+    return this.#reports.run();
   }
 
   async #report(): Promise<void> {

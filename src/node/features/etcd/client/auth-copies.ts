@@ -6,6 +6,7 @@
 import type { PolicySource } from '../../../../lib/auth/policy-source.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
+import { SharedRuns } from '../../../../lib/kernel/shared-runs.ts';
 import { etcdError, type Failure, failureOf } from '../etcd-error.ts';
 import { AuthState } from '../state/auth/auth-state.ts';
 import { rangeOf } from '../state/positions.ts';
@@ -41,12 +42,6 @@ export interface AuthCopiesOptions {
   ): Promise<{ readonly authTag: number; readonly value: Uint8Array }>;
 }
 
-interface Fetches {
-  running: Promise<unknown>;
-  /** Callers share the next fetch, because the running one may miss the last change. */
-  next: Promise<AuthState> | undefined;
-}
-
 const FETCH_MS = 5000;
 const COPIES_BYTES_MAX = 64 * 1024 * 1024;
 const COPY_OVERHEAD_BYTES = 4096;
@@ -58,7 +53,7 @@ export class AuthCopies {
   readonly #options: AuthCopiesOptions;
   /** In insertion order, so that the oldest copy is evicted first. */
   readonly #copies = new Map<string, AuthState>();
-  readonly #fetches = new Map<string, Fetches>();
+  readonly #fetches = new Map<string, SharedRuns<AuthState>>();
   #bytes = 0;
 
   constructor(options: AuthCopiesOptions) {
@@ -107,26 +102,22 @@ export class AuthCopies {
 
   /** Like `current`, for a caller who is not authenticated yet and can name any keyspace. */
   lookUp(keyspace: string): Promise<AuthState> {
-    const hasRoom = this.#fetches.size < FETCHES_MAX || this.#fetches.get(keyspace)?.next;
+    const hasRoom = this.#fetches.size < FETCHES_MAX || this.#fetches.get(keyspace)?.hasNext;
     if (hasRoom || this.#held(keyspace) !== undefined) return this.current(keyspace);
     return Promise.reject(new MatrixError('OVERLOADED', 'Too many keyspaces are being looked up'));
   }
 
   /** Fetches a state that includes every change that was acknowledged before this call. */
   current(keyspace: string): Promise<AuthState> {
-    const fetches = this.#fetches.get(keyspace) ?? { running: Promise.resolve(), next: undefined };
-    if (fetches.next !== undefined) return fetches.next;
+    const known = this.#fetches.get(keyspace);
+    if (known !== undefined) return known.run();
+    const fetches: SharedRuns<AuthState> = new SharedRuns(() =>
+      this.#fetch(keyspace).finally(() => {
+        if (!fetches.hasNext) this.#fetches.delete(keyspace);
+      }),
+    );
     this.#fetches.set(keyspace, fetches);
-    const end = (): void => {
-      if (fetches.next === undefined) this.#fetches.delete(keyspace);
-    };
-    fetches.next = fetches.running.then(() => {
-      fetches.next = undefined;
-      const fetch = this.#fetch(keyspace);
-      fetches.running = fetch.then(end, end);
-      return fetch;
-    });
-    return fetches.next;
+    return fetches.run();
   }
 
   #held(keyspace: string): AuthState | undefined {

@@ -10,6 +10,7 @@ import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import { type Clock, STALL_MS } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId } from '../../../../lib/kernel/ids.ts';
+import { SharedRuns } from '../../../../lib/kernel/shared-runs.ts';
 import type { KeyspaceDescription } from '../../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { replicaById } from '../../../core/shard/model/shard-meta.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
@@ -45,9 +46,7 @@ type Outcome = { readonly view: KeyspaceView } | { readonly error: unknown } | u
 
 /** The probes of one keyspace. One runs at a time, however many callers there are. */
 interface Probes {
-  running: Promise<Outcome>;
-  /** Callers share the next probe, because the running one may miss their last write. */
-  next: Promise<Outcome> | undefined;
+  readonly runs: SharedRuns<Outcome>;
   last: KeyspaceView | undefined;
   respondedAt: number;
   /** When a caller last gave up, unless a leader has responded since. */
@@ -161,15 +160,10 @@ export class LeaderMonitor {
   async #ask(keyspace: string, mayRepeat = true): Promise<Outcome> {
     const { clock } = this.#options;
     const probes = this.#probesOf(keyspace);
-    probes.next ??= probes.running.then(() => {
-      probes.next = undefined;
-      probes.running = this.#probe(keyspace, probes);
-      return probes.running;
-    });
     const isMissing = clock.now() - probes.missedAt < MISS_VALID_MS;
     const leftMs = isMissing ? 0 : LEADERLESS_MS - this.#leaderlessMs(keyspace);
     let outcome: Outcome;
-    const ended = probes.next.then((one) => {
+    const ended = probes.runs.run().then((one) => {
       outcome = one;
     });
     const timeoutMs = Math.max(leftMs, RECHECK_MS);
@@ -207,9 +201,8 @@ export class LeaderMonitor {
   }
 
   #probesOf(keyspace: string): Probes {
-    const probes = this.#probes.get(keyspace) ?? {
-      running: Promise.resolve(undefined),
-      next: undefined,
+    const probes: Probes = this.#probes.get(keyspace) ?? {
+      runs: new SharedRuns(() => this.#probe(keyspace, probes)),
       last: undefined,
       respondedAt: NEVER,
       missedAt: NEVER,
