@@ -2,6 +2,7 @@
 // acts on the response: it lets them serve, deletes them, or narrows their ranges.
 
 import { SERVING_LEASE_MS } from '../../../../lib/api/keyspace/give-up.ts';
+import { assert } from '../../../../lib/kernel/assert.ts';
 import { every, type Timer } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD, type ShardId } from '../../../../lib/kernel/ids.ts';
@@ -123,6 +124,7 @@ export class CatalogLink implements ShardService<KeyspaceMachine> {
     const { clock, store } = this.#options;
     const { meta, isLeader } = replica;
     if (!isLeader || meta.epoch.generation !== generation) return;
+    assert(isReserved(meta.start), 'Narrowing must not drop native keys');
     const part = { end: narrowStart(meta), shardId: NO_ID, replicaIds: [], sizeBytes: 0, keys: 0 };
     const deadline = clock.now() + CALL_TIMEOUT_MS;
     const waiter = { deadline, resolve: () => {}, reject: () => {} };

@@ -7,7 +7,7 @@
 // flight, and otherwise with those that arrive in the same iteration of the event loop. `FairQueue`
 // bounds a group, because each of its writes holds its own share.
 
-import { must } from '../../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Attempts, SessionStamp } from '../../../../lib/kernel/write-session.ts';
@@ -105,6 +105,10 @@ export class WriteGroups {
 
   #send(group: readonly Member[]): void {
     const { keyspace } = must(group[0], 'A group must have a write').context;
+    assert(
+      group.every(({ context }) => context.keyspace === keyspace),
+      'The writes of a group must belong to one keyspace',
+    );
     const deadline = Math.min(...group.map(({ context }) => context.deadline));
     const writes = group.map(({ session, txn, issuer: { authTag, user } }) => ({
       session,

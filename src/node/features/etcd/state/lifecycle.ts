@@ -10,7 +10,7 @@
 //   none ─replace─► loading ─open (a swap), discard or delete─► purging ─purgeSpare─► none
 
 import type { Epoch } from '../../../../lib/api/keyspace/change-service.ts';
-import { must } from '../../../../lib/kernel/assert.ts';
+import { assert, must } from '../../../../lib/kernel/assert.ts';
 import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import type { Steps } from '../../../../lib/kernel/steps.ts';
 import {
@@ -117,6 +117,7 @@ export class Lifecycle {
       if (source === '' || source !== old.source) throw etcdError('keyspaceExists');
       return;
     }
+    assert(this.content.isEmpty, 'A new keyspace must not inherit keys or leases');
     const phase = source === '' ? KeyspacePhase.OPEN : KeyspacePhase.LOADING;
     this.state = { ...old, phase, id, source, quotaBytes, retentionMs, maxRequestBytes, maxTxnOps };
     if (old.revision === 0 && revision === 0 && source === '') this.state.revision = 1;
@@ -238,6 +239,7 @@ export class Lifecycle {
       this.discardReplacement();
       throw etcdError('keyspacePurging');
     }
+    assert(this.spare === undefined, 'The spare content must end with its state');
     state.lastGeneration += 1;
     const generation = state.lastGeneration;
     // As in an import, the keys stay below `trimmed`.

@@ -159,6 +159,7 @@ export class Revisions {
 
   /** Deletes the history between two positions. Reads before `to` must fail already. */
   *trim(from: Position, to: Position): Steps<void> {
+    assert(!isBefore(to, from), 'A trim must not bring history back');
     const ids = this.#log.splice(0, this.#countBefore(to));
     this.#trimmedChanges += ids.length;
     for (const id of ids) {
@@ -232,6 +233,7 @@ export class Revisions {
     records.delete(records.changeKey(CHANGE, change));
     if (change.valueBytes > 0) records.delete(records.changeKey(VALUE, change));
     count(this.stored, change, -1);
+    assert(this.stored.sizeBytes >= 0, 'A change must be dropped only once');
     this.deletedBytes += sizeOf(change);
     this.index.removeIfNewest(change);
   }
@@ -243,7 +245,11 @@ export class Revisions {
     const putBytes = putBytesOf(change);
     if (putBytes <= DEFAULT_REQUEST_LIMITS.maxRequestBytes) return;
     if (sign === 1) this.#largePuts.push(putBytes);
-    else this.#largePuts.splice(this.#largePuts.indexOf(putBytes), 1);
+    else {
+      const at = this.#largePuts.indexOf(putBytes);
+      assert(at >= 0, 'The put of each large live key must be listed');
+      this.#largePuts.splice(at, 1);
+    }
   }
 }
 

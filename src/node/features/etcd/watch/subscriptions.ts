@@ -91,6 +91,7 @@ export class Subscriptions {
 
   remove(watch: Subscriber): void {
     const { subscription } = watch;
+    assert(subscription.subscribers.has(watch), 'A watch must be removed only once');
     subscription.subscribers.delete(watch);
     if (watch.isIdle) subscription.idleCount -= 1;
     this.#dropIfSent(subscription);
@@ -122,6 +123,7 @@ export class Subscriptions {
 
   /** Takes all events after the last revision and up to this one, in order. */
   publish(events: readonly Event[], revision: number): void {
+    assert(revision >= this.revision, 'A feed must not go back in time');
     let matches = 0;
     for (const event of events) {
       const { key, modRevision } = must(event.kv, 'The feed must check its events');
@@ -191,6 +193,7 @@ export class Subscriptions {
   #drop(subscription: Subscription, lastRevision = this.revision): void {
     const { events } = subscription;
     for (const event of events.splice(0, countBefore(events, lastRevision + 1))) {
+      assert(event.holders > 0, 'A kept event must count its subscription');
       event.holders -= 1;
       this.bytes -= REFERENCE_BYTES;
       if (event.holders === 0) this.bytes -= EVENT_OVERHEAD_BYTES + event.encoded.length;
