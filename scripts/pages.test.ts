@@ -64,7 +64,9 @@ test('every method that a page names next to its file exists', () => {
     return [...methods.matchAll(/[#\w]+(?=\()/g)]
       .filter(
         ([name]) =>
-          !new RegExp(`^ *(?:async |function\\*? |static |export |\\*)*${name}[<(]`, 'm').test(text),
+          !new RegExp(`^ *(?:async |function\\*? |static |export |\\*)*${name}[<(]`, 'm').test(
+            text,
+          ),
       )
       .map(([name]) => `${page}: ${file} ${name}()`);
   });

@@ -148,7 +148,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
     (one: EtcdMethod) => hosts.guard(one),
   ];
   return {
-    // A login passes none, because a stranger must neither learn of a keyspace nor count against it.
+    // A login passes none, or a stranger could learn of a keyspace and make it look busy.
     methods: methods.map((one) =>
       one.isPublic === true ? one : layers.reduce((inner, layer) => layer(inner), one),
     ),

@@ -21,7 +21,7 @@ interface Space {
   readonly memory: MemoryAdmission;
 }
 
-/** The replica may also be a native one, whose range holds the key of a keyspace without a shard. */
+/** The replica may be a native one, whose range holds the key of a keyspace without a shard. */
 export function describe(
   leader: Replica,
   store: Space & Pick<StoreContext, 'storeId'> & { readonly kind: ShardKind<KeyspaceMachine> },

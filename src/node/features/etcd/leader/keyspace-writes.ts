@@ -130,7 +130,7 @@ export class KeyspaceWrites {
     });
   }
 
-  /** Commands carry a leadership's epoch until the state has it, so it needs no entry of its own. */
+  /** Commands carry a leadership's epoch until the state has it, so it needs no log entry. */
   #epochOf(leader: Leader): string {
     const { term, machine } = leader;
     let epoch = this.#epochs.get(leader);
