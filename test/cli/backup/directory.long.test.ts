@@ -9,6 +9,7 @@ import { runMkv } from '../../../src/cli/testing/run-mkv.ts';
 import { createBackup } from '../../../src/lib/backup/create/create-backup.ts';
 import { DirectoryStore } from '../../../src/lib/backup/stores/directory-store.ts';
 import { MemoryCluster } from '../../../src/lib/backup/testing/memory-cluster.ts';
+import { WITHOUT_KEYSPACES } from '../../../src/lib/backup/testing/without-keyspaces.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { SystemRandom } from '../../../src/lib/kernel/random.ts';
@@ -40,7 +41,9 @@ for (const [lacking, fillerBytes] of [
     const backUp = async (): Promise<string> => {
       cluster.write(utf8('key'), randomBytes(100_000));
       const store = new DirectoryStore({ path: location, ...ports });
-      return (await createBackup({ store, ...ports, snapshots: cluster.snapshots })).backup.name;
+      return (
+        await createBackup({ ...WITHOUT_KEYSPACES, store, ...ports, snapshots: cluster.snapshots })
+      ).backup.name;
     };
     const onFullDisk = async (command: string, ...args: string[]): Promise<unknown> => {
       await assert.rejects(async () => {
@@ -75,7 +78,12 @@ test('a read-only directory is reported as a denial by the storage', async (t) =
   if (mounted.code !== 0) return t.skip(`Cannot mount a tmpfs: ${mounted.output.trim()}`);
   t.after(() => mustRun(['umount', path]));
   const { snapshots } = new MemoryCluster(ports.clock);
-  await createBackup({ store: new DirectoryStore({ path, ...ports }), ...ports, snapshots });
+  await createBackup({
+    ...WITHOUT_KEYSPACES,
+    store: new DirectoryStore({ path, ...ports }),
+    ...ports,
+    snapshots,
+  });
   await mustRun(['mount', '-o', 'remount,ro', path]);
   const { code, notes } = await runMkv(['backup', 'prune', path, '--keep=1'], { environment: {} });
   assert.match(notes, /EROFS/);

@@ -13,6 +13,7 @@ import { LOCK_EXPIRY_MS } from '../../../src/lib/backup/location/lock.ts';
 import { pruneBackups } from '../../../src/lib/backup/prune-backups.ts';
 import { restoreBackup } from '../../../src/lib/backup/restore/restore-backup.ts';
 import { MemoryCluster } from '../../../src/lib/backup/testing/memory-cluster.ts';
+import { WITHOUT_KEYSPACES } from '../../../src/lib/backup/testing/without-keyspaces.ts';
 import { verifyBackup } from '../../../src/lib/backup/verify-backup.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
@@ -123,7 +124,11 @@ class Location {
 
   async backUp(value: string): Promise<Backup> {
     this.write(value);
-    const { backup } = await createBackup({ ...this.context, snapshots: this.#cluster.snapshots });
+    const { backup } = await createBackup({
+      ...WITHOUT_KEYSPACES,
+      ...this.context,
+      snapshots: this.#cluster.snapshots,
+    });
     return { name: backup.name, entries: this.#cluster.entries() };
   }
 
@@ -140,9 +145,19 @@ class Location {
       if (command === 'prune') return await pruneBackups({ ...context, keep: 1, graceMs: 0 });
       if (command === 'verify') return await verifyBackup({ ...context, name });
       if (command === 'create') {
-        return await createBackup({ ...context, snapshots: this.#cluster.snapshots });
+        return await createBackup({
+          ...WITHOUT_KEYSPACES,
+          ...context,
+          snapshots: this.#cluster.snapshots,
+        });
       }
-      await restoreBackup({ ...context, name, target, restore: cluster.restore });
+      await restoreBackup({
+        ...WITHOUT_KEYSPACES,
+        ...context,
+        name,
+        target,
+        restore: cluster.restore,
+      });
       return assert.deepEqual(cluster.entries(), entries);
     };
   }

@@ -9,6 +9,7 @@ import { httpRestoreService } from '../../../src/cli/backup/http-restore.ts';
 import { toBase64 } from '../../../src/lib/backup/api/base64.ts';
 import { restoreBackup } from '../../../src/lib/backup/restore/restore-backup.ts';
 import { DirectoryStore } from '../../../src/lib/backup/stores/directory-store.ts';
+import { WITHOUT_KEYSPACES } from '../../../src/lib/backup/testing/without-keyspaces.ts';
 import { verifyBackup } from '../../../src/lib/backup/verify-backup.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { SystemRandom } from '../../../src/lib/kernel/random.ts';
@@ -44,7 +45,12 @@ for (const { folder, key } of LOCATIONS) {
 
     await cluster.start();
     const restore = httpRestoreService({ endpoints: cluster.urls() }, clock);
-    await restoreBackup({ ...context, restore, versionsAbove: VERSIONS_ABOVE });
+    await restoreBackup({
+      ...WITHOUT_KEYSPACES,
+      ...context,
+      restore,
+      versionsAbove: VERSIONS_ABOVE,
+    });
     const items = await scanAll(cluster.url(0));
     assert.deepEqual(
       items.map((item) => [item.key, item.value]),

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { httpSnapshotService } from '../../../src/cli/backup/http-snapshots.ts';
 import { createBackup } from '../../../src/lib/backup/create/create-backup.ts';
 import { DirectoryStore } from '../../../src/lib/backup/stores/directory-store.ts';
+import { WITHOUT_KEYSPACES } from '../../../src/lib/backup/testing/without-keyspaces.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { toHex } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
@@ -62,7 +63,15 @@ try {
   for (const { folder, key } of LOCATIONS) {
     const store = new DirectoryStore({ path: join(directory, folder), random });
     // Small chunks give each shard several.
-    await createBackup({ store, clock, random, key, snapshots, chunkBytes: 16_384 });
+    await createBackup({
+      ...WITHOUT_KEYSPACES,
+      store,
+      clock,
+      random,
+      key,
+      snapshots,
+      chunkBytes: 16_384,
+    });
   }
   execFileSync('tar', ['-czf', archive, '--owner=0', '--group=0', '-C', directory, '.']);
 } finally {

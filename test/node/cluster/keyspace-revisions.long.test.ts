@@ -24,7 +24,8 @@ async function start(wallTime: number, config: Parameters<typeof startKeyspaces>
   const { node, clock } = cluster.member('n4');
   const setClock = (time: number) => clock.setWall(time - clock.wallNow());
   setClock(wallTime);
-  const context = { clock, random, key: KEY, keyspaces: node.etcd.keyspaces };
+  const { keyspaces, changes } = node.etcd;
+  const context = { clock, random, key: KEY, keyspaces, changes };
   return {
     ...rig,
     setClock,

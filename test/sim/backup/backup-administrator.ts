@@ -6,6 +6,7 @@ import type { ClusterSnapshotService } from '../../../src/lib/backup/api/snapsho
 import { createBackup } from '../../../src/lib/backup/create/create-backup.ts';
 import { readBackupRange } from '../../../src/lib/backup/read-backup-range.ts';
 import { MemoryStore } from '../../../src/lib/backup/testing/memory-store.ts';
+import { WITHOUT_KEYSPACES } from '../../../src/lib/backup/testing/without-keyspaces.ts';
 import { verifyBackup } from '../../../src/lib/backup/verify-backup.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { EMPTY } from '../../../src/lib/kernel/bytes.ts';
@@ -89,6 +90,7 @@ export class BackupAdministrator implements Actor {
     });
     const spans: Span[] = [];
     const command = createBackup({
+      ...WITHOUT_KEYSPACES,
       store: this.store,
       clock: process.clock,
       random: fork(random),

@@ -4,6 +4,7 @@
 import type { CallOptions } from '../../../src/lib/backup/api/call-options.ts';
 import type { RestoreService } from '../../../src/lib/backup/api/restore-service.ts';
 import { restoreBackup } from '../../../src/lib/backup/restore/restore-backup.ts';
+import { WITHOUT_KEYSPACES } from '../../../src/lib/backup/testing/without-keyspaces.ts';
 import { view } from '../../../src/lib/kernel/bytes.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { between, chance, fork } from '../../../src/lib/kernel/random.ts';
@@ -115,6 +116,7 @@ export class RestoreAdministrator implements Actor {
       killAtCall: chance(random, 2, 3) ? between(random, 1, KILL_CALLS_MAX) : undefined,
     });
     const command = restoreBackup({
+      ...WITHOUT_KEYSPACES,
       store,
       name: backup.name,
       clock: process.clock,

@@ -11,12 +11,12 @@ import { DecodeError } from '../../kernel/byte-codec.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
 import { type ErrorCode, hasCode, MatrixError } from '../../kernel/errors.ts';
 import { type Advance, type BackupContext, notify } from '../context.ts';
-import { type ChunkContent, Chunker } from '../format/chunker.ts';
+import type { ChunkContent } from '../format/chunker.ts';
 import type { KeyspaceConfig } from '../format/keyspace-config.ts';
 import { encodeKeyspaceKeys, encodeKeyspaceLeases } from '../format/keyspace-entries.ts';
 import { ALL_KEYS, type BackupKeyspace } from '../format/manifest-body.ts';
 import { callWithRetries, type RetriedCall } from '../tasks/retried-call.ts';
-import { storeChunks, type UploadContext } from './store-chunks.ts';
+import { chunkerFor, storeChunks, type UploadContext } from './store-chunks.ts';
 
 const ATTEMPTS_MAX = 4;
 /** How long a call is retried: longer than several elections. A lost keyspace costs this delay. */
@@ -113,7 +113,7 @@ export async function copyKeyspace(
   const entries = encodeKeyspaceLeases(
     Array.from(ttls, ([id, ttlSeconds]) => ({ id, ttlSeconds })),
   );
-  const chunker = chunkerFor(copy);
+  const chunker = chunkerFor(copy, ALL_KEYS);
   // Leases do not count as keys.
   const advance: Advance = ({ sizeBytes }) => copy.advance({ sizeBytes, keys: 0 });
   const leaseChunks = await storeChunks(
@@ -174,7 +174,7 @@ async function* readKeys(
   copy: KeyspaceCopy,
   { name, first, ttls }: Reading,
 ): AsyncIterable<ChunkContent> {
-  const chunker = chunkerFor(copy);
+  const chunker = chunkerFor(copy, ALL_KEYS);
   try {
     for (let page = first; ;) {
       for (const { lease } of page.keys) {
@@ -205,10 +205,6 @@ function readPage(
     action: `read keyspace ${request.name}`,
     call: (call) => copy.keyspaces.read(request, call),
   }).catch(rethrowAsChange);
-}
-
-function chunkerFor({ chunkBytes, key }: UploadContext): Chunker {
-  return new Chunker({ range: ALL_KEYS, chunkBytes, seed: key?.boundarySeed ?? 0 });
 }
 
 function rethrowAsChange(error: unknown): never {

@@ -5,12 +5,12 @@ import { DecodeError } from '../../kernel/byte-codec.ts';
 import { equalBytes } from '../../kernel/bytes.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { ClusterSnapshotShard } from '../api/snapshot-service.ts';
-import { type ChunkContent, Chunker } from '../format/chunker.ts';
+import type { ChunkContent } from '../format/chunker.ts';
 import type { BackupShard } from '../format/manifest-body.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { ShardReader } from './shard-reader.ts';
 import type { ClusterSnapshotContext, ClusterSnapshotLease } from './snapshot-lease.ts';
-import { storeChunks, type UploadContext } from './store-chunks.ts';
+import { chunkerFor, storeChunks, type UploadContext } from './store-chunks.ts';
 
 const SHARDS_MAX = 4;
 
@@ -65,9 +65,9 @@ function unchangedShard(
 }
 
 async function* readChunks(copy: Copy, shard: ClusterSnapshotShard): AsyncIterable<ChunkContent> {
-  const { lease, limiter, chunkBytes, key, signal } = copy;
+  const { lease, limiter, signal } = copy;
   const reader = new ShardReader(copy, { snapshotId: lease.snapshot.id, shard });
-  const chunker = new Chunker({ range: shard, chunkBytes, seed: key?.boundarySeed ?? 0 });
+  const chunker = chunkerFor(copy, shard);
   try {
     for (let hasMore = true; hasMore;) {
       const page = await reader.read(chunker.nextKey);

@@ -30,10 +30,8 @@ const PAUSE_MAX_MS = 5_000;
 const SNAPSHOTS_MAX = 4;
 
 export interface CreateOptions extends BackupOptions, ClusterSnapshotContext {
-  /** If this is absent, the backup includes no keyspaces. */
-  readonly keyspaces?: KeyspaceService;
-  /** If this is absent, unavailable native keys fail the backup instead of being left out. */
-  readonly changes?: ChangeService;
+  readonly keyspaces: KeyspaceService;
+  readonly changes: ChangeService;
   readonly isPerShard?: boolean;
   readonly pauseMaxMs?: number;
 }
@@ -66,7 +64,7 @@ async function copyCluster(
   options: CreateOptions,
   location: LockedLocation,
 ): Promise<CreateResult> {
-  const { isPerShard = false, pauseMaxMs = PAUSE_MAX_MS, keyspaces: service } = options;
+  const { isPerShard = false, pauseMaxMs = PAUSE_MAX_MS } = options;
   const copy = { ...options, ...location.upload };
   const { snapshot, shards, skippedShards, survey, advance } = await withClusterSnapshot(
     { ...options, request: { isPerShard, pauseMaxMs } },
@@ -79,7 +77,7 @@ async function copyCluster(
       const earlier = await manifestOf(options, newest);
       const survey = await callWithRetries(options, {
         action: 'list the keyspaces',
-        call: async (call) => (await service?.survey(call)) ?? { keyspaces: [], unavailable: [] },
+        call: (call) => options.keyspaces.survey(call),
       });
       const listed = survey.keyspaces;
       if (earlier && isAhead(earlier, { shards: snapshot.shards, keyspaces: listed })) {
@@ -95,10 +93,11 @@ async function copyCluster(
     },
   );
   // The snapshot is released by now, so the stores keep no old values for it.
-  const { keyspaces = [], missingKeyspaces } =
-    service === undefined
-      ? {}
-      : await copyKeyspaces({ ...copy, advance, keyspaces: service }, survey, copyKeyspace);
+  const { keyspaces, missingKeyspaces } = await copyKeyspaces(
+    { ...copy, advance },
+    survey,
+    copyKeyspace,
+  );
   const { clusterId, instanceId, policy, pauseMs } = snapshot;
   const origin = { clusterId, instanceId, takenAt: Math.floor(snapshot.takenAt), isPerShard };
   const result = await location.commit({ ...origin, missingKeyspaces, shards, keyspaces, policy });
@@ -109,11 +108,7 @@ async function copyOnlyKeyspaces(
   options: CreateOptions,
   { location, error }: { readonly location: LockedLocation; readonly error: NoSnapshotError },
 ): Promise<CreateResult> {
-  const { keyspaces, changes } = options;
-  const result =
-    keyspaces &&
-    changes &&
-    (await copyWithoutNativeKeys({ ...options, keyspaces, changes }, location));
+  const result = await copyWithoutNativeKeys(options, location);
   if (result === undefined) throw error;
   notify(options, `${error.text}. Saved only the keyspaces`);
   return { ...result, pauseMs: 0, skippedShards: 0 };

@@ -4,6 +4,7 @@ import type { KeyRange } from '../../kernel/bytes.ts';
 import type { Advance, BackupContext } from '../context.ts';
 import type { Chunk } from '../format/chunk.ts';
 import type { ChunkContent } from '../format/chunker.ts';
+import { Chunker } from '../format/chunker.ts';
 import { withEnds } from '../format/manifest-body.ts';
 import { runTasks } from '../tasks/task-group.ts';
 import type { ChunkUploader } from './chunk-uploader.ts';
@@ -43,4 +44,8 @@ export async function storeChunks(
     }
   });
   return withEnds(chunks, range);
+}
+
+export function chunkerFor({ chunkBytes, key }: UploadContext, range: KeyRange): Chunker {
+  return new Chunker({ range, chunkBytes, seed: key?.boundarySeed ?? 0 });
 }

@@ -19,7 +19,7 @@ export const STORED_CHUNK_BYTES_MAX = 17 * 2 ** 20;
 export interface Chunk extends KeyRange {
   readonly id: string;
   readonly keys: number;
-  /** Whether an entry has a TTL, which needs format 2. */
+  /** Whether an entry has a TTL. */
   readonly hasTtls: boolean;
   /** The size of the encoded entries. */
   readonly sizeBytes: number;

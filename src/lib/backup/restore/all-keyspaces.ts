@@ -1,9 +1,7 @@
 // The part of a complete restore that concerns keyspaces.
 
-import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
-import { must } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
-import type { Advance, BackupContext } from '../context.ts';
+import type { Advance } from '../context.ts';
 import type { Manifest } from '../format/manifest.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import {
@@ -21,8 +19,7 @@ import { type ImportAt, loadChanges } from './load-changes.ts';
 /** The number of keyspaces that load concurrently. Each holds one chunk in memory. */
 const TASKS_MAX = 4;
 
-interface Job extends BackupContext {
-  readonly keyspaces?: KeyspaceService | undefined;
+interface Job extends ImportContext {
   readonly manifest: Manifest;
   readonly imports: readonly ImportAt[];
 }
@@ -48,7 +45,7 @@ export async function checkKeyspaces(
 
 /** Creates the keyspaces one at a time, because each creation may split the same shard. */
 export async function createKeyspaces(job: Job): Promise<void> {
-  for (const one of importsOf(job)) await createKeyspace(contextOf(job), one);
+  for (const one of importsOf(job)) await createKeyspace(job, one);
 }
 
 /** Returns the number of the manifest's chunks that it loaded. */
@@ -56,7 +53,7 @@ export async function loadKeyspaces(job: Job, advance: Advance): Promise<number>
   let loadedChunks = 0;
   const tasks = { items: importsOf(job), tasksMax: TASKS_MAX, signal: job.signal };
   await forEachConcurrently(tasks, async (one, signal) => {
-    const context = { ...contextOf(job), signal, advance };
+    const context = { ...job, signal, advance };
     if (one.moment !== undefined) await loadChanges(context, { job: one, moment: one.moment });
     else {
       const count = await loadKeyspace(context, one);
@@ -67,13 +64,9 @@ export async function loadKeyspaces(job: Job, advance: Advance): Promise<number>
 }
 
 export async function openKeyspaces(job: Job): Promise<void> {
-  for (const one of importsOf(job)) await openKeyspace(contextOf(job), one);
+  for (const one of importsOf(job)) await openKeyspace(job, one);
 }
 
 function importsOf({ imports }: Job): readonly (Import & ImportAt)[] {
   return imports.map((one) => ({ ...one, name: one.keyspace.name }));
-}
-
-function contextOf(job: Job): ImportContext {
-  return { ...job, keyspaces: must(job.keyspaces, 'This backup needs a KeyspaceService') };
 }

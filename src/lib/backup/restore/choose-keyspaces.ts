@@ -1,10 +1,9 @@
 // Chooses the state that each keyspace gets in the restore of a whole cluster.
 
-import type { KeyspaceService } from '../../api/keyspace/keyspace-service.ts';
 import { formatTime } from '../../kernel/clock.ts';
 import { hasCode, MatrixError } from '../../kernel/errors.ts';
 import { BackupError } from '../backup-error.ts';
-import { type BackupContext, notify } from '../context.ts';
+import { notify } from '../context.ts';
 import type { Manifest } from '../format/manifest.ts';
 import { type BackupList, listBackups } from '../list-backups.ts';
 import { readManifest } from '../location/manifests.ts';
@@ -14,18 +13,17 @@ import { mayBeSameCluster } from '../retention/cluster-instances.ts';
 import { forEachConcurrently } from '../tasks/task-group.ts';
 import { checkNothingLater, type Found, findLatest } from '../timeline/find-latest.ts';
 import { findMoment } from '../timeline/find-moment.ts';
-import { listExisting } from './keyspace-import.ts';
+import { type ImportContext, listExisting } from './keyspace-import.ts';
 import { type ImportAt, importAt } from './load-changes.ts';
 import { type Choice, choiceIn } from './restore-source.ts';
 
 const SEARCHES_MAX = 4;
 
-interface Job extends BackupContext {
+interface Job extends ImportContext {
   /** The backup that the user has named, whose keyspaces are then taken as they are. */
   readonly name?: string | undefined;
   /** Updates the keyspaces of a named backup too. */
   readonly isLatest?: boolean;
-  readonly keyspaces?: KeyspaceService | undefined;
   readonly manifest: Manifest;
 }
 

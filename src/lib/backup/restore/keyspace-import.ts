@@ -56,12 +56,10 @@ export function findExisting(
   });
 }
 
-export function listExisting(
-  context: BackupContext & { readonly keyspaces?: KeyspaceService | undefined },
-): Promise<readonly KeyspaceStatus[]> {
+export function listExisting(context: ImportContext): Promise<readonly KeyspaceStatus[]> {
   return callWithRetries(context, {
     action: 'list the keyspaces',
-    call: async (call) => (await context.keyspaces?.list(call)) ?? [],
+    call: (call) => context.keyspaces.list(call),
   });
 }
 

@@ -33,8 +33,7 @@ export interface RestoreOptions extends BackupContext {
   /** Gives the keyspaces their latest state with a named backup too. */
   readonly isLatest?: boolean;
   readonly restore: RestoreService;
-  /** Required if the backup has keyspaces. */
-  readonly keyspaces?: KeyspaceService;
+  readonly keyspaces: KeyspaceService;
   /** All new versions are above this number. It is required if the clock is wrong. */
   readonly versionsAbove?: number | undefined;
   /** Leaves out the backup's roles, users and tokens. */

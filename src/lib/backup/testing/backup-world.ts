@@ -17,6 +17,7 @@ import { type RestoreOptions, restoreBackup } from '../restore/restore-backup.ts
 import { verifyBackup } from '../verify-backup.ts';
 import { MemoryCluster } from './memory-cluster.ts';
 import { MemoryStore } from './memory-store.ts';
+import { WITHOUT_KEYSPACES } from './without-keyspaces.ts';
 
 export const HOUR_MS = 3_600_000;
 export const KEY = parseBackupKey(utf8('11'.repeat(32)));
@@ -85,7 +86,13 @@ export class BackupWorld {
 
   create(options: Partial<CreateOptions> = {}): Promise<CreateResult> {
     const { snapshots } = this.cluster;
-    return createBackup({ ...this.context, snapshots, chunkBytes: 1024, ...options });
+    return createBackup({
+      ...WITHOUT_KEYSPACES,
+      ...this.context,
+      snapshots,
+      chunkBytes: 1024,
+      ...options,
+    });
   }
 
   verify(name?: string): Promise<unknown> {
@@ -101,7 +108,7 @@ export class BackupWorld {
   }
 
   restoreInto({ restore }: MemoryCluster, options: Partial<RestoreOptions> = {}) {
-    return restoreBackup({ ...this.context, restore, ...options });
+    return restoreBackup({ ...WITHOUT_KEYSPACES, ...this.context, restore, ...options });
   }
 
   /** Restores into a new cluster, and returns its entries. */
