@@ -6,7 +6,7 @@ import {
   comparePositions,
   type Epoch,
 } from '../../api/keyspace/change-service.ts';
-import { must } from '../../kernel/assert.ts';
+import { assert, must } from '../../kernel/assert.ts';
 import { BackupError } from '../backup-error.ts';
 import type { BackupContext } from '../context.ts';
 import type { Base } from '../format/base.ts';
@@ -72,6 +72,7 @@ export class SegmentWriter {
   }
 
   addPage({ keys, leases, next }: ChangePage): void {
+    assert(comparePositions(next, this.position) >= 0, 'The changes must not go back');
     const page = encodeKeyspaceKeys(keys);
     this.#pages.push(page);
     for (const { id, ttlSeconds } of leases) this.#ttls.set(id, ttlSeconds);
@@ -79,9 +80,10 @@ export class SegmentWriter {
     this.position = next;
   }
 
-  /** The caller must have added the changes up to the mark's revision. */
   async addMark({ config, isAfterJump, ...mark }: SeenMark): Promise<void> {
     const { at, configTag: tag } = mark;
+    assert(mark.revision < this.position.revision, 'A mark must follow the changes up to it');
+    assert(at > this.lastMark.at, 'The marks of a timeline must be in the order of their times');
     if (tag !== this.#savedTag)
       await writeConfig(this.#context, this.timeline, { config, at, tag });
     this.#savedTag = tag;

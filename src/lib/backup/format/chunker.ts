@@ -2,6 +2,7 @@
 // proportional to the entry's size, and the hash of the key decides. A change therefore moves only
 // the boundaries near it, and all other chunks keep their content and their ids.
 
+import { assert } from '../../kernel/assert.ts';
 import { DecodeError } from '../../kernel/byte-codec.ts';
 import {
   compareBytes,
@@ -85,6 +86,7 @@ export class Chunker {
   /** Ends the open chunk, and returns it unless it is empty. */
   flush(): ChunkContent[] {
     const content = concatBytes(...this.#parts);
+    assert(content.length === this.#sizeBytes, 'A chunk must hold exactly the counted entries');
     const chunk = { content, keys: this.#keys, hasTtls: this.#hasTtls };
     this.#parts = [];
     this.#sizeBytes = 0;

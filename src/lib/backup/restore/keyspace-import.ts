@@ -12,6 +12,7 @@ import {
 } from '../../api/keyspace/keyspace-service.ts';
 import { describeOversized, raisedLimitsOf } from '../../api/keyspace/request-limits.ts';
 import { aboveLostRevisions, revisionFloorAt, versionFloorAt } from '../../api/kv/version-floor.ts';
+import { assert } from '../../kernel/assert.ts';
 import { EMPTY } from '../../kernel/bytes.ts';
 import { hasCode, MatrixError } from '../../kernel/errors.ts';
 import { type Advance, type BackupContext, notify } from '../context.ts';
@@ -101,6 +102,7 @@ export async function createKeyspace(context: ImportContext, job: Import): Promi
   // A revision that was ahead of the floor stays ahead, or else two restores would pick the same.
   const elapsed = restored > atBackup ? floor - atBackup : 0;
   const revision = aboveLostRevisions({ revision: restored + elapsed, floor });
+  assert(revision > restored, 'A restored keyspace must not use a revision again');
   const from = { source: sourceOf(job), revision };
   const request = { name, ...settings, ...inheritanceOf(job), from };
   const status = await callWithRetries(context, {

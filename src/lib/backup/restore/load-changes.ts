@@ -1,6 +1,7 @@
 // Loads a keyspace as it was at a revision after its backup.
 
 import type { KeyspaceLease } from '../../api/keyspace/keyspace-service.ts';
+import { assert } from '../../kernel/assert.ts';
 import { MatrixError } from '../../kernel/errors.ts';
 import type { Advance, BackupContext } from '../context.ts';
 import type { KeyspaceSummary, Manifest } from '../format/manifest.ts';
@@ -48,7 +49,9 @@ export async function importAt(
   if (moment === undefined || (config === undefined && moment.revision === keyspace.revision)) {
     return { backup, keyspace, moment: undefined };
   }
-  const { revision } = moment;
+  const { base, revision } = moment;
+  assert(base.backup.name === backup.name, 'The changes must continue this backup');
+  assert(revision >= keyspace.revision, 'A moment must not precede its backup');
   return { backup, keyspace: { ...keyspace, ...(config && { config }) }, revision, moment };
 }
 
