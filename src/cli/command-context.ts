@@ -4,7 +4,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../lib/kernel/quantity.ts';
 import type { Random } from '../lib/kernel/random.ts';
 import { findKeyPair, findToken, findTrusted } from './credentials.ts';
-import { CliError } from './exit-codes.ts';
+import { CliError, usageError } from './exit-codes.ts';
 import { Api } from './http/api.ts';
 import { DEFAULT_ENDPOINTS, isHttps, parseEndpoints, type Target } from './http/endpoints.ts';
 import { HttpCaller } from './http/http-caller.ts';
@@ -89,8 +89,7 @@ export async function endpointsOf(
   const token = await findToken(options.tokenFile, environment);
   const plain = endpoints.find((endpoint) => !isHttps(endpoint));
   if (token !== undefined && plain !== undefined) {
-    throw new CliError(
-      'usage',
+    throw usageError(
       `A token is never sent in plain text, but ${plain} does not use TLS: use https://, or remove --token-file, MKV_TOKEN_FILE and MKV_TOKEN`,
     );
   }

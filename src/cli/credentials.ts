@@ -1,15 +1,14 @@
 // Finds a command's token, client certificate and trusted authorities. Secrets come from files and
 // the environment, because other users of a machine can see arguments.
 
-import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { buffer } from 'node:stream/consumers';
 import { isBearerToken, TOKEN_LENGTH_MAX } from '../lib/kernel/bearer-token.ts';
 import { textOf } from '../lib/kernel/file-text.ts';
 import { type KeyPair, keyPairProblem } from '../lib/tls/pem.ts';
 import { readOptionalPem, readTrusted } from './certs/certificate-files.ts';
 import { CliError, usageError } from './exit-codes.ts';
+import { readSecretFile } from './limited-input.ts';
 import type { Environment } from './output/terminal.ts';
 
 /** Returns a credential's current value, because its file may change during `mkv verify`. */
@@ -61,9 +60,7 @@ function rereading<Value>(first: Value, read: () => Promise<Value | undefined>):
 async function readToken(path: string): Promise<string> {
   let text: string;
   try {
-    const bytes = await buffer(createReadStream(path, { end: TOKEN_FILE_BYTES_MAX }));
-    if (bytes.length > TOKEN_FILE_BYTES_MAX) throw new Error('it is too large for a token');
-    text = textOf(bytes);
+    text = textOf(await readSecretFile(path, TOKEN_FILE_BYTES_MAX));
   } catch (error) {
     const reason = CliError.from(error).message;
     throw usageError(`Cannot read the token file ${path}: ${reason}`);

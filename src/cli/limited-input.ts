@@ -1,5 +1,7 @@
 // Reads an input of bounded size into memory.
 
+import { createReadStream } from 'node:fs';
+import { buffer } from 'node:stream/consumers';
 import { CliError } from './exit-codes.ts';
 
 /** Stops reading at the limit, and fails with a message that begins with `what`. */
@@ -17,4 +19,11 @@ export async function readLimited(
     parts.push(part);
   }
   return Buffer.concat(parts);
+}
+
+/** The file may be a pipe. The caller adds its name to an error. */
+export async function readSecretFile(path: string, bytesMax: number): Promise<Uint8Array> {
+  const bytes = await buffer(createReadStream(path, { end: bytesMax }));
+  if (bytes.length <= bytesMax) return bytes;
+  throw new Error(`it is too large, with more than ${bytesMax} bytes`);
 }

@@ -6,11 +6,9 @@ import { toBase64 } from '../../lib/backup/api/base64.ts';
 import type { CallOptions } from '../../lib/backup/api/call-options.ts';
 import { policyToJson } from '../../lib/backup/api/policy-json.ts';
 import type { RestoreService, RestoreStatus } from '../../lib/backup/api/restore-service.ts';
-import { view } from '../../lib/kernel/bytes.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
-import { MatrixError } from '../../lib/kernel/errors.ts';
-import { type JsonObject, numberIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
-import { percentEncoded } from '../http/api.ts';
+import { type JsonObject, numberIn, stringIn } from '../../lib/kernel/json-reader.ts';
+import { decodeJson, percentEncoded } from '../http/api.ts';
 import type { Target } from '../http/endpoints.ts';
 import { stickyCaller } from '../http/http-caller.ts';
 
@@ -22,7 +20,7 @@ export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): R
   };
   return {
     status: async (options) =>
-      decode(await call({ method: 'GET', path: '/v1/restore' }, options), readStatus),
+      decodeJson(await call({ method: 'GET', path: '/v1/restore' }, options), readStatus),
     begin: ({ backupId, versionFloor }, options) =>
       post(pathOf('begin', backupId), JSON.stringify({ versionFloor }), options),
     split: (backupId, keys, options) => {
@@ -33,7 +31,7 @@ export function httpRestoreService(target: Target, clock: Pick<Clock, 'now'>): R
     count: async (backupId, { start, end }, options) => {
       const range = `start=${percentEncoded(start)}&end=${percentEncoded(end)}`;
       const path = `${pathOf('count', backupId)}&${range}`;
-      return decode(await call({ method: 'GET', path }, options), readCount);
+      return decodeJson(await call({ method: 'GET', path }, options), readCount);
     },
     loadPolicy: (backupId, policy, options) =>
       post(pathOf('policy', backupId), JSON.stringify(policyToJson(policy)), options),
@@ -60,15 +58,4 @@ function readCount(json: JsonObject): CountResult {
   return 'next' in json
     ? { count, next: Buffer.from(stringIn(json, 'next'), 'base64') }
     : { count };
-}
-
-function decode<Value>(body: Uint8Array, read: (json: JsonObject) => Value): Value {
-  try {
-    return read(parseObject(view(body).toString('utf8')));
-  } catch (error) {
-    const reason = MatrixError.from(error).text;
-    throw new MatrixError('INTERNAL', `The node's response is invalid: ${reason}`, {
-      cause: error,
-    });
-  }
 }

@@ -1,11 +1,10 @@
 // Reads the file that --key-file names. It may be a pipe.
 
 import { isUtf8 } from 'node:buffer';
-import { createReadStream } from 'node:fs';
-import { buffer } from 'node:stream/consumers';
 import { type BackupKey, parseBackupKey } from '../../lib/backup/format/backup-key.ts';
 import { view } from '../../lib/kernel/bytes.ts';
 import { CliError, usageError } from '../exit-codes.ts';
+import { readSecretFile } from '../limited-input.ts';
 import { expandHome } from './location.ts';
 
 const KEY_FILE_BYTES_MAX = 4096;
@@ -13,8 +12,7 @@ const LOOKS_LIKE_A_KEY = /^(?:[\w+/-]{43,}={1,2}|[0-9a-f]{64,})\s*$/i;
 
 export async function readKeyFile(path: string): Promise<BackupKey> {
   try {
-    const bytes = await buffer(createReadStream(expandHome(path), { end: KEY_FILE_BYTES_MAX }));
-    if (bytes.length > KEY_FILE_BYTES_MAX) throw new Error('It is too large for a key');
+    const bytes = await readSecretFile(expandHome(path), KEY_FILE_BYTES_MAX);
     return parseBackupKey(withoutTextEncoding(bytes));
   } catch (error) {
     // The message must not repeat a secret.

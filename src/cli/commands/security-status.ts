@@ -59,10 +59,7 @@ function describeTlsWarnings(nodes: readonly Node[]): readonly string[] {
 type Groups = ReadonlyMap<string, readonly string[]>;
 
 function groupNames(nodes: readonly Node[], read: (node: Node) => string): Groups {
-  const values = new Set(nodes.map(read));
-  return new Map(
-    [...values].map((value) => [value, namesOf(nodes.filter((node) => read(node) === value))]),
-  );
+  return new Map(Array.from(Map.groupBy(nodes, read), ([value, some]) => [value, namesOf(some)]));
 }
 
 function commonValue(groups: Groups): string {

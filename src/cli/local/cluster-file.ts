@@ -17,7 +17,7 @@ import {
   parseObject,
   stringIn,
 } from '../../lib/kernel/json-reader.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 
 const FORMAT = 1;
 const PEER_PORT_OFFSET = 1_000;
@@ -68,16 +68,14 @@ export function planCluster(
   const known = existing?.nodes ?? [];
   const count = request.nodes ?? (known.length || CLUSTER_DEFAULTS.nodes);
   if (count < known.length) {
-    throw new CliError(
-      'usage',
+    throw usageError(
       `This cluster has ${known.length} nodes and --nodes ${count} would drop some of its data: ` +
         'omit --nodes, choose another --dir, or start over with --reset',
     );
   }
   const port = request.port ?? known[0]?.httpPort ?? CLUSTER_DEFAULTS.port;
   if (port + PEER_PORT_OFFSET + count > 65_536) {
-    throw new CliError(
-      'usage',
+    throw usageError(
       `--port ${port} is too high: each node also uses a peer port that is ${PEER_PORT_OFFSET} higher`,
     );
   }
@@ -111,10 +109,7 @@ function planSecurity(
     return (request.isTls ?? existing?.isTls) === true ? { isTls: true } : {};
   }
   if (request.isTls !== false) return { isTls: true, isAuth: true };
-  throw new CliError(
-    'usage',
-    'Authentication requires TLS: omit --no-tls, or use it with --no-auth',
-  );
+  throw usageError('Authentication requires TLS: omit --no-tls, or use it with --no-auth');
 }
 
 /** The nodes that `--initial-prophet` lists. */

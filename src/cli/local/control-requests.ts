@@ -2,7 +2,7 @@
 
 import { unreachable } from '../../lib/kernel/assert.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
-import { CliError } from '../exit-codes.ts';
+import { usageError } from '../exit-codes.ts';
 import { type LocalNode, rolesOf } from './cluster-file.ts';
 import { startFresh, startNodes, stopNodes } from './node-orders.ts';
 import { httpAddressOf, probeNode } from './readiness.ts';
@@ -23,7 +23,7 @@ export async function handleControl(
   { supervisor, shutDown }: ControlOptions,
 ): Promise<JsonObject> {
   const command = COMMANDS.find((candidate) => candidate === request['command']);
-  if (command === undefined) throw new CliError('usage', 'Unknown command');
+  if (command === undefined) throw usageError('Unknown command');
   const names = namesIn(request);
   const graceMs = request['force'] === true ? 0 : STOP_GRACE_MS;
   switch (command) {
@@ -75,6 +75,6 @@ function describeNodes(supervisor: Supervisor): Promise<readonly NodeDescription
 /** An empty list means all nodes. */
 function namesIn(request: JsonObject): readonly string[] {
   const names: unknown = request['nodes'] ?? [];
-  if (!Array.isArray(names)) throw new CliError('usage', 'The nodes must be a list of names');
+  if (!Array.isArray(names)) throw usageError('The nodes must be a list of names');
   return [...new Set(names.map(String))];
 }

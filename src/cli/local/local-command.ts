@@ -9,7 +9,7 @@ import {
   parseInteger,
   printJson,
 } from '../command-context.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import { listenForInterrupts } from '../interrupts.ts';
 import { formatTable } from '../output/table.ts';
 import { NODE_PROGRAM } from '../programs.ts';
@@ -121,10 +121,7 @@ async function startLocal(
   { terminal, environment }: CommandContext,
 ): Promise<void> {
   if (options.tlsDir !== undefined) {
-    throw new CliError(
-      'usage',
-      '`mkv local` creates its own certificates: use --tls, not --tls-dir',
-    );
+    throw usageError('`mkv local` creates its own certificates: use --tls, not --tls-dir');
   }
   // A stopped terminal or a full pipe must not stop the supervisor.
   terminal.neverBlock();

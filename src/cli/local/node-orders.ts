@@ -2,7 +2,7 @@
 
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { formatDuration } from '../../lib/kernel/quantity.ts';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import type { LocalNode } from './cluster-file.ts';
 import { finalText, startCommand } from './messages.ts';
 import { describeExit } from './node-process.ts';
@@ -62,7 +62,7 @@ export async function startFresh(
 ): Promise<JsonObject> {
   const [name] = names;
   if (name === undefined || names.length > 1) {
-    throw new CliError('usage', '--fresh deletes data and requires exactly one node name');
+    throw usageError('--fresh deletes data and requires exactly one node name');
   }
   await supervisor.empty(name);
   return await startNodes(supervisor, [name]);

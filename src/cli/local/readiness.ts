@@ -2,7 +2,7 @@
 // cluster has created its first shard.
 
 import { SystemClock, sleep } from '../../lib/kernel/clock.ts';
-import { isObject } from '../../lib/kernel/json-reader.ts';
+import { parseObjectOrEmpty } from '../../lib/kernel/json-reader.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import type { Security } from '../http/endpoints.ts';
 import { exchange } from '../http/http-exchange.ts';
@@ -95,12 +95,7 @@ async function clusterProblem(nodes: readonly LocalNode[], probe: Probe): Promis
   if (node === undefined) return '';
   const response = await ask(node, { path: '/v1/cluster', ...probe });
   if (response?.status !== 200) return 'a Prophet leader';
-  try {
-    const json: unknown = JSON.parse(response.text);
-    return isObject(json) && json['bootstrapped'] === true ? '' : 'the first shard';
-  } catch {
-    return `${node.name} (its response is not JSON)`;
-  }
+  return parseObjectOrEmpty(response.text)['bootstrapped'] === true ? '' : 'the first shard';
 }
 
 /** Returns the state of one node for `status`. */

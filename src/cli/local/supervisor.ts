@@ -2,7 +2,7 @@
 // every process is a child of the supervisor, and run.json lists the running processes.
 
 import { rm } from 'node:fs/promises';
-import { CliError } from '../exit-codes.ts';
+import { CliError, usageError } from '../exit-codes.ts';
 import type { Security } from '../http/endpoints.ts';
 import type { LocalCluster, LocalNode } from './cluster-file.ts';
 import { deleteData, runFileOf } from './directory.ts';
@@ -66,7 +66,7 @@ export class Supervisor {
     const node = nodes.find((candidate) => candidate.name === name);
     if (node !== undefined) return node;
     const names = nodes.map((candidate) => candidate.name).join(', ');
-    throw new CliError('usage', `There is no node ${name} here: use one of ${names}`);
+    throw usageError(`There is no node ${name} here: use one of ${names}`);
   }
 
   isRunning(name: string): boolean {
@@ -157,7 +157,7 @@ export class Supervisor {
    */
   async empty(name: string): Promise<void> {
     const problem = this.#whyKeep(name);
-    if (problem !== '') throw new CliError('usage', problem);
+    if (problem !== '') throw usageError(problem);
     this.#emptying.add(name);
     try {
       await deleteData(this.directory, name);

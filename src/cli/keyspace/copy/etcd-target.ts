@@ -1,7 +1,5 @@
 // Turns the options of `mkv keyspace copy` into the address and the credentials of an etcd.
 
-import { createReadStream } from 'node:fs';
-import { buffer } from 'node:stream/consumers';
 import type { SecureContext } from 'node:tls';
 import { checkKeyspaceName } from '../../../lib/api/keyspace/keyspace-name.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
@@ -13,6 +11,7 @@ import { trustOnly } from '../../../lib/wire/tcp/server-trust.ts';
 import type { Current } from '../../credentials.ts';
 import { usageError } from '../../exit-codes.ts';
 import { isHttps, type Security } from '../../http/endpoints.ts';
+import { readSecretFile } from '../../limited-input.ts';
 import { shellWord } from '../../output/shell-word.ts';
 import { addressOf } from '../keyspace-connection.ts';
 
@@ -112,11 +111,8 @@ async function readUser(options: EtcdOptions): Promise<EtcdTarget['user']> {
   return { name, password: await readWith(readPassword, path) };
 }
 
-/** The file may be a pipe. */
 async function readPassword(path: string): Promise<string> {
-  const bytes = await buffer(createReadStream(path, { end: PASSWORD_FILE_BYTES_MAX }));
-  if (bytes.length > PASSWORD_FILE_BYTES_MAX) throw new Error('it is too large for a password');
-  return textOf(bytes).replace(/\r?\n$/, '');
+  return textOf(await readSecretFile(path, PASSWORD_FILE_BYTES_MAX)).replace(/\r?\n$/, '');
 }
 
 async function readWith(read: (path: string) => Promise<string>, path: string): Promise<string> {
