@@ -1,7 +1,6 @@
 // `npm run bench`: measures MatrixKV's performance and compares it with other systems. This is not
 // a test; run it on an idle machine.
 
-import { performance } from 'node:perf_hooks';
 import { listenForInterrupts } from '../src/cli/interrupts.ts';
 import { leaveSignalsToOthers } from '../test/harness/started-processes.ts';
 import { UsageError } from '../test/harness/usage-error.ts';
@@ -29,7 +28,7 @@ function say(line: string): void {
 }
 
 leaveSignalsToOthers();
-const interrupts = listenForInterrupts(process, () => performance.now());
+const interrupts = listenForInterrupts();
 interrupts.stop.addEventListener('abort', () =>
   say('\nStopping; press Ctrl-C again to exit immediately'),
 );
@@ -44,4 +43,4 @@ try {
   process.exitCode = error instanceof UsageError ? EXIT.usage : EXIT.failed;
 }
 if (interrupts.stop.aborted) process.exitCode = EXIT.interrupted;
-interrupts.close();
+interrupts[Symbol.dispose]();

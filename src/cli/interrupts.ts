@@ -16,10 +16,12 @@ export interface Interrupts {
   readonly stop: AbortSignal;
   /** Aborted by the second interrupt. */
   readonly force: AbortSignal;
-  close(): void;
 }
 
-export function listenForInterrupts(source: SignalSource, now: () => number): Interrupts {
+export function listenForInterrupts(
+  source: SignalSource = process,
+  now = (): number => performance.now(),
+): Interrupts & Disposable {
   const signals = survivesHangup() ? STOP_SIGNALS : [...STOP_SIGNALS, 'SIGHUP' as const];
   const stop = new AbortController();
   const force = new AbortController();
@@ -36,7 +38,7 @@ export function listenForInterrupts(source: SignalSource, now: () => number): In
   return {
     stop: stop.signal,
     force: force.signal,
-    close: () => {
+    [Symbol.dispose]: () => {
       for (const signal of signals) source.off(signal, listener);
     },
   };
@@ -46,14 +48,10 @@ export function listenForInterrupts(source: SignalSource, now: () => number): In
 export async function interruptibly<Value>(
   work: (signal: AbortSignal) => Promise<Value>,
 ): Promise<Value> {
-  const { stop, force, close } = listenForInterrupts(process, () => performance.now());
-  force.addEventListener('abort', () => {
-    close();
+  using interrupts = listenForInterrupts();
+  interrupts.force.addEventListener('abort', () => {
+    interrupts[Symbol.dispose]();
     process.kill(process.pid, 'SIGINT');
   });
-  try {
-    return await work(stop);
-  } finally {
-    close();
-  }
+  return await work(interrupts.stop);
 }

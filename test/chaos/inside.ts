@@ -1,6 +1,5 @@
 // The inner process of a run. It does everything except set up and clean up the sandbox.
 
-import { performance } from 'node:perf_hooks';
 import { listenForInterrupts } from '../../src/cli/interrupts.ts';
 import { SeededRandom } from '../../src/lib/kernel/random.ts';
 import { ChaosRun } from './chaos-run.ts';
@@ -50,7 +49,7 @@ export async function runInside(options: ChaosOptions, room: Room): Promise<numb
 /** Aborts on Ctrl-C, or when standard input closes because the outer process has exited. */
 function listenForStop(): AbortSignal {
   const stop = new AbortController();
-  const interrupts = listenForInterrupts(process, () => performance.now());
+  const interrupts = listenForInterrupts();
   interrupts.stop.addEventListener('abort', () => stop.abort());
   interrupts.force.addEventListener('abort', () => process.exit(EXIT.interrupted));
   process.stdin.on('end', () => stop.abort()).on('error', () => stop.abort());

@@ -141,15 +141,13 @@ async function saveToken(
 }
 
 async function writeSecret(path: string, text: string): Promise<void> {
-  const file = await openNew(path);
+  await using file = await openNew(path);
   try {
     await file.writeFile(text);
     await file.sync();
   } catch (error) {
     await rm(path, { force: true });
     throw error;
-  } finally {
-    await file.close();
   }
 }
 

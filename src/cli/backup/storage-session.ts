@@ -45,7 +45,7 @@ export async function withStorage<Value>(
   const { options, context, label } = invocation;
   const key = options.keyFile === undefined ? undefined : await readKeyFile(options.keyFile);
   const clock = new SystemClock();
-  const interrupts = listenForInterrupts(process, () => clock.now());
+  using interrupts = listenForInterrupts();
   const forced = Promise.withResolvers<never>();
   interrupts.force.addEventListener('abort', () => forced.reject(interrupts.force.reason));
   using progress = new Progress(context.terminal, { label: label ?? '', unit: 'bytes' });
@@ -60,7 +60,6 @@ export async function withStorage<Value>(
     throw toCliError(error, interrupts.stop);
   } finally {
     store?.close();
-    interrupts.close();
   }
 }
 

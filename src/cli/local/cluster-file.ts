@@ -3,7 +3,7 @@
 // can change only some of them.
 
 import { createHash } from 'node:crypto';
-import { open, readFile, rename } from 'node:fs/promises';
+import { readFile, rename, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { must } from '../../lib/kernel/assert.ts';
@@ -293,12 +293,6 @@ export function rolesOf(node: Pick<LocalNode, 'isProphet'>): string {
 /** Replaces a file atomically: readers see either the old or the new content. */
 export async function writeAtomically(path: string, text: string): Promise<void> {
   const temporary = `${path}.new`;
-  const file = await open(temporary, 'w');
-  try {
-    await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
-  }
+  await writeFile(temporary, text, { flush: true });
   await rename(temporary, path);
 }

@@ -128,7 +128,7 @@ async function startLocal(
   for (const warning of variableWarnings(environment)) terminal.note(warning);
   // Loaded on demand, so that other commands start faster.
   const { runLocal } = await import('./local-run.ts');
-  const interrupts = listenForInterrupts(process, () => performance.now());
+  using interrupts = listenForInterrupts();
   const request = {
     directory: options.dir,
     nodes: options.nodes,
@@ -138,12 +138,7 @@ async function startLocal(
     isAuth: options.auth,
     isReset: options.reset === true,
   };
-  try {
-    // performance.now() counts from the start of this process.
-    await runLocal(request, { terminal, interrupts, program: NODE_PROGRAM, startedAt: 0 });
-  } finally {
-    interrupts.close();
-  }
+  await runLocal(request, { terminal, interrupts, program: NODE_PROGRAM });
 }
 
 async function orderNodes(

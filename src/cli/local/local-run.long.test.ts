@@ -98,9 +98,8 @@ async function run(options: RunOptions = {}): Promise<Running> {
     { directory: path, isReset, ...named },
     {
       terminal,
-      interrupts: { stop: stop.signal, force: new AbortController().signal, close: () => {} },
+      interrupts: { stop: stop.signal, force: new AbortController().signal },
       program,
-      startedAt: performance.now(),
     },
   );
   ended.catch(banner.reject);

@@ -50,8 +50,6 @@ export interface LocalPorts {
   readonly interrupts: Interrupts;
   /** The program that each node runs. */
   readonly program: string;
-  /** When the user started the command, on the clock of `performance.now()`. */
-  readonly startedAt: number;
 }
 
 /** The state of the start, updated by the readiness check and by node exits. */
@@ -114,7 +112,8 @@ async function runLocked(request: LocalRequest, ports: LocalPorts): Promise<void
     supervisor.startAll();
     progress.isReady = await waitForStart(supervisor, { terminal: ports.terminal, stop });
     if (progress.isReady) {
-      const tookMs = performance.now() - ports.startedAt;
+      // This clock counts from the start of the process.
+      const tookMs = performance.now();
       const { terminal } = ports;
       terminal.out(readyText(run, { tookMs, supervisor, etcdPort, terminal }));
     }

@@ -57,19 +57,15 @@ export async function runVerify(options: VerifyOptions, context: CommandContext)
 }
 
 async function runLive(options: VerifyOptions, context: CommandContext): Promise<VerifyOutcome> {
-  const interrupts = listenForInterrupts(process, () => performance.now());
+  using interrupts = listenForInterrupts();
   const { duration, clients, keys, seed, history } = options;
   const workloads = options.workload ?? ['register'];
   const request = { workloads, durationMs: duration, clients, keys, seed, historyPath: history };
   const { terminal, random } = context;
-  try {
-    return await verifyLive(
-      { ...request, ...(await nodesOf(options, context)) },
-      { terminal, interrupts, clock: new SystemClock(), random },
-    );
-  } finally {
-    interrupts.close();
-  }
+  return await verifyLive(
+    { ...request, ...(await nodesOf(options, context)) },
+    { terminal, interrupts, clock: new SystemClock(), random },
+  );
 }
 
 /** Deletes the keys that a run left behind. Throws if keys remain. */

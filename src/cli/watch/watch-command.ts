@@ -123,7 +123,7 @@ async function runCommands(
   source: Source,
   run: WatchRun & { readonly commandLine: CommandLine },
 ): Promise<void> {
-  const interrupts = listenForInterrupts(process, () => performance.now());
+  using interrupts = listenForInterrupts();
   const command = { ...run, interrupts, note: (line: string) => noteForPeople(line, run) };
   const handle: Consumer['handle'] = async ({ events }) => {
     for (const event of events) {
@@ -132,11 +132,7 @@ async function runCommands(
     }
     return 'handled';
   };
-  try {
-    await follow(source, { ...run, signal: interrupts.stop, handle });
-  } finally {
-    interrupts.close();
-  }
+  await follow(source, { ...run, signal: interrupts.stop, handle });
 }
 
 async function follow(source: Source, run: WatchRun & Consumer): Promise<void> {

@@ -48,14 +48,7 @@ export class DirectoryStore implements ObjectStore {
     const temporary = this.#pathOf(newTemporaryObject(name, this.#random));
     try {
       const isShared = await this.#prepare(dirname(path));
-      const file = await open(temporary, 'wx', 0o600);
-      try {
-        if (isShared) await file.chmod(0o660).catch(ignoring('EPERM', 'ENOTSUP'));
-        await file.writeFile(bytes);
-        await file.sync();
-      } finally {
-        await file.close();
-      }
+      await writeNewFile(temporary, { bytes, isShared });
       await rename(temporary, path);
       await syncDirectory(dirname(path));
     } catch (error) {
@@ -73,24 +66,20 @@ export class DirectoryStore implements ObjectStore {
     const path = this.#pathOf(name);
     try {
       // Without O_NONBLOCK, opening a named pipe would hang.
-      const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
-      try {
-        const stats = await file.stat();
-        if (!stats.isFile()) return undefined;
-        if (stats.size > bytesMax) {
-          throw new MatrixError('TOO_LARGE', `${path} has more than ${bytesMax} bytes`);
-        }
-        const bytes = Buffer.allocUnsafe(stats.size);
-        let length = 0;
-        while (length < bytes.length) {
-          const { bytesRead } = await file.read(bytes, length, bytes.length - length, length);
-          if (bytesRead === 0) break;
-          length += bytesRead;
-        }
-        return bytes.subarray(0, length);
-      } finally {
-        await file.close();
+      await using file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
+      const stats = await file.stat();
+      if (!stats.isFile()) return undefined;
+      if (stats.size > bytesMax) {
+        throw new MatrixError('TOO_LARGE', `${path} has more than ${bytesMax} bytes`);
       }
+      const bytes = Buffer.allocUnsafe(stats.size);
+      let length = 0;
+      while (length < bytes.length) {
+        const { bytesRead } = await file.read(bytes, length, bytes.length - length, length);
+        if (bytesRead === 0) break;
+        length += bytesRead;
+      }
+      return bytes.subarray(0, length);
     } catch (error) {
       if (systemCodeOf(error) === 'ENOENT') return undefined;
       // This is how a bad sector, or a file system with checksums, reports damage.
@@ -219,14 +208,20 @@ function isObjectName(name: string): boolean {
   return name.split('/').every((part) => !/^\.{0,2}$|[\\\0]/.test(part));
 }
 
+async function writeNewFile(
+  path: string,
+  { bytes, isShared }: { readonly bytes: Uint8Array; readonly isShared: boolean },
+): Promise<void> {
+  await using file = await open(path, 'wx', 0o600);
+  if (isShared) await file.chmod(0o660).catch(ignoring('EPERM', 'ENOTSUP'));
+  await file.writeFile(bytes);
+  await file.sync();
+}
+
 async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, 'r');
-  try {
-    // Windows and some network file systems cannot sync a directory.
-    await directory.sync().catch(ignoring('EINVAL', 'ENOTSUP', 'EPERM'));
-  } finally {
-    await directory.close();
-  }
+  await using directory = await open(path, 'r');
+  // Windows and some network file systems cannot sync a directory.
+  await directory.sync().catch(ignoring('EINVAL', 'ENOTSUP', 'EPERM'));
 }
 
 function failing(action: string): (error: unknown) => never {
