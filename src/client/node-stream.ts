@@ -51,7 +51,7 @@ interface Waiting {
 const OPERATION_BYTES = 48;
 /** The id of pings, `authenticate` and `cancelPoll`, which no call waits for. */
 const NO_CALL = 0;
-/** An operation without a request, which nodes of every release reject at once. */
+/** An operation without a request, which a node rejects at once. */
 const PING: OperateRequestInit = { operations: [{}] };
 /**
  * A read-only workload flushes a frame at this size, before the tick ends, so that the node works

@@ -45,7 +45,7 @@ export function scheduleOption(description: string): Option {
   return new Option('--schedule <name>', description).argParser(parseSchedule);
 }
 
-/** The operator sets the variable, which the `mkv` of an older image ignores. */
+/** The operator sets the variable, because the `mkv` of 0.2.0 would reject the option. */
 export function scheduleOf(
   { schedule }: { readonly schedule?: string | undefined },
   { environment }: CommandContext,

@@ -76,7 +76,7 @@ async function exportToFile(options: ExportOptions, context: CommandContext): Pr
   else terminal.out(`${describe(totals)} to ${path}\n`);
 }
 
-/** An export that has just begun does without, so that it needs neither Prophet nor new nodes. */
+/** An export that has just begun does without, so that it does not need Prophet. */
 async function identify(kv: Keys, options: ExportOptions): Promise<string | undefined> {
   const { resume = false, timeout, signal } = options;
   const timeoutMs = resume ? timeout : timeout / 4;

@@ -146,7 +146,7 @@ class Import {
 
   #causeOf(error: unknown): CliError {
     const { unit, position } = this.#input;
-    const { signal } = this.#options;
+    const { file, signal } = this.#options;
     if (error instanceof MatrixError) {
       const rejected = this.#writer?.state.rejected?.position;
       if (rejected === undefined) return CliError.from(error);
@@ -159,7 +159,7 @@ class Import {
       return new CliError('failed', `Cannot read the input: ${CliError.from(error).message}`);
     }
     const entry = `${unit === 'line' ? 'Line' : 'Entry'} ${position + 1}`;
-    const subject = error.isInEntry ? entry : 'The input';
+    const subject = error.isInEntry ? entry : `The input${file === '-' ? '' : ` ${file}`}`;
     return usageError(`${subject} is invalid: ${error.message}`);
   }
 

@@ -167,8 +167,6 @@ function explain(cause: MatrixError, keyspace: string): MatrixError {
       return as(cause.code, 'The credentials are missing, invalid or expired: see `mkv whoami`');
     case 'PERMISSION_DENIED':
       return as(cause.code, `The credentials lack the permission for keyspace ${keyspace}`);
-    case 'UNSUPPORTED':
-      return as(cause.code, `The cluster does not serve keyspaces (${cause.text})`);
     default:
       return cause;
   }
