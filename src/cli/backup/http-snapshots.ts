@@ -3,7 +3,13 @@
 // node, because the caller decides whether to pause the writes again or to read another store.
 
 import type { CallOptions } from '../../lib/backup/api/call-options.ts';
-import { DONE_SHARDS_MAX, decodePage, parseSnapshot } from '../../lib/backup/api/snapshot-codec.ts';
+import {
+  ACCEPT_KEYSPACES_HEADER,
+  ACCEPT_TTLS_HEADER,
+  DONE_SHARDS_MAX,
+  decodePage,
+  parseSnapshot,
+} from '../../lib/backup/api/snapshot-codec.ts';
 import type { ClusterSnapshotService } from '../../lib/backup/api/snapshot-service.ts';
 import { view } from '../../lib/kernel/bytes.ts';
 import { type Clock, SystemClock } from '../../lib/kernel/clock.ts';
@@ -14,9 +20,6 @@ import { type ApiRequest, attempt, type Failure } from '../http/http-attempt.ts'
 
 const PATH = '/v1/snapshots';
 const ATTEMPT_MS_MIN = 500;
-/** Nodes of 0.2.0 require these two declarations from a client that backs up all data. */
-const ACCEPT_KEYSPACES = { 'x-accept-keyspaces': 'true' };
-const ACCEPT_TTLS = { 'x-accept-ttls': 'true' };
 
 /** Deadlines are times on `clock`. */
 export function httpSnapshotService(
@@ -28,14 +31,15 @@ export function httpSnapshotService(
   return {
     create: async ({ isPerShard, pauseMaxMs }, options) => {
       const body = JSON.stringify({ perShard: isPerShard, pauseMaxMs });
-      const request = { method: 'POST', path: PATH, headers: ACCEPT_KEYSPACES, body } as const;
-      const response = await call(request, options);
+      const headers = { [ACCEPT_KEYSPACES_HEADER]: 'true' };
+      const response = await call({ method: 'POST', path: PATH, headers, body }, options);
       return decode(() => parseSnapshot(view(response).toString('utf8')));
     },
     read: async ({ id, shardId, storeId, start }, options) => {
       const query = `store=${storeId}&start=${percentEncoded(start)}`;
       const path = `${pathOf(id)}/shards/${shardId}?${query}`;
-      const response = await call({ method: 'GET', path, headers: ACCEPT_TTLS }, options);
+      const headers = { [ACCEPT_TTLS_HEADER]: 'true' };
+      const response = await call({ method: 'GET', path, headers }, options);
       return decode(() => decodePage(response));
     },
     renew: async (id, doneShardIds, options) => {

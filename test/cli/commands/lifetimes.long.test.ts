@@ -186,3 +186,12 @@ test('a backup restores TTLs and no leased keys, completely and by prefix', asyn
   await node.ok(['restore', location, '--prefix', 'd/']);
   assert.deepEqual(await lifetimes('d/'), expected);
 });
+
+test('a client that does not declare support for TTLs gets an error instead of a page', async () => {
+  await node.ok(['set', 'e/ttl', 'v', '--ttl', '1h']);
+  const created = await fetch(`${node.url}/v1/snapshots`, { method: 'POST' });
+  const { id, shards } = JSON.parse(await created.text());
+  const [{ shardId, storeIds }] = shards;
+  const page = await fetch(`${node.url}/v1/snapshots/${id}/shards/${shardId}?store=${storeIds[0]}`);
+  assert.match(await page.text(), /keys with a TTL.*use a newer mkv.*UNSUPPORTED/);
+});

@@ -157,3 +157,11 @@ test('a change of settings whose result cannot be read reports an unknown outcom
   await assert.rejects(change, { outcome: 'unknown' });
   assert.equal((await client.status('f', soon())).retentionMs, 0);
 });
+
+test('a client that would leave the keyspaces out of its backup gets no snapshot', async () => {
+  await client.create({ name: 'backed-up' }, soon());
+  const take = (headers: Record<string, string>) =>
+    fetch(`${url}/v1/snapshots`, { method: 'POST', headers });
+  assert.match(await (await take({})).text(), /use a newer mkv","code":"UNSUPPORTED"/);
+  assert.equal((await take({ 'x-accept-keyspaces': 'true' })).status, 201);
+});

@@ -1,6 +1,7 @@
 // The bodies of the responses under /v1/snapshots.
 
 import { ByteReader, ByteWriter } from '../../kernel/byte-codec.ts';
+import { MatrixError } from '../../kernel/errors.ts';
 import {
   type JsonObject,
   numberIn,
@@ -11,6 +12,7 @@ import {
   stringsIn,
 } from '../../kernel/json-reader.ts';
 import { base64In, toBase64 } from './base64.ts';
+import { containsTtl } from './entries.ts';
 import { policyToJson, readPolicyJson } from './policy-json.ts';
 import type {
   ClusterSnapshot,
@@ -20,6 +22,11 @@ import type {
 
 /** The most shard ids in one request to renew a snapshot. */
 export const DONE_SHARDS_MAX = 50_000;
+
+/** Declares that the client can decode entries with a TTL. */
+export const ACCEPT_TTLS_HEADER = 'x-accept-ttls';
+/** Declares that the client backs up the keyspaces too, which a snapshot does not hold. */
+export const ACCEPT_KEYSPACES_HEADER = 'x-accept-keyspaces';
 
 const PAGE_HEADER_BYTES = 5;
 
@@ -44,6 +51,13 @@ export function parseSnapshot(text: string): ClusterSnapshot {
     shards: objectsIn(json, 'shards').map(readShard),
     policy: readPolicyJson(objectIn(json, 'policy')),
   };
+}
+
+/** A client that does not know TTLs would misread the page. */
+export function checkClientReads(page: ClusterSnapshotPage, headers: JsonObject): void {
+  if (headers[ACCEPT_TTLS_HEADER] === 'true' || !containsTtl(page.entries)) return;
+  const text = 'The cluster has keys with a TTL, which this mkv cannot back up: use a newer mkv';
+  throw new MatrixError('UNSUPPORTED', text);
 }
 
 /** Prefixes the entries with their length, so that a truncated body is never taken for a page. */

@@ -1,7 +1,10 @@
 // `/v1/snapshots` takes and reads the snapshots of the whole cluster from which `mkv backup` works.
 
+import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
 import { readWithinBudget } from '../../../lib/backup/api/page-budget.ts';
 import {
+  ACCEPT_KEYSPACES_HEADER,
+  checkClientReads,
   DONE_SHARDS_MAX,
   encodePage,
   snapshotToJson,
@@ -12,7 +15,7 @@ import {
   PAUSE_MS_MAX,
 } from '../../../lib/backup/api/snapshot-service.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
-import { invalid } from '../../../lib/kernel/errors.ts';
+import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../lib/kernel/ids.ts';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
 import { checkBound } from '../limits.ts';
@@ -36,7 +39,10 @@ const SNAPSHOT_ID = /^[0-9a-f]{32}$/;
 /** Large enough for `DONE_SHARDS_MAX` shard ids of 16 digits each. */
 const RENEW_BYTES_MAX = 1024 * 1024;
 
-export function clusterSnapshotRoutes(snapshots: ClusterSnapshotService): Route[] {
+export function clusterSnapshotRoutes(
+  snapshots: ClusterSnapshotService,
+  keyspaces: KeyspaceService,
+): Route[] {
   return [
     {
       ...POST,
@@ -44,8 +50,16 @@ export function clusterSnapshotRoutes(snapshots: ClusterSnapshotService): Route[
       permission: 'admin',
       summary: 'Takes a snapshot of all shards for a backup: {"perShard"?, "pauseMaxMs"?}',
       bodyBytesMax: 1024,
-      handle: async ({ body, context, audit }) => {
+      handle: async ({ body, headers, context, audit }) => {
         const request = readRequest(objectOf(body));
+        // An older `mkv` would report a backup without the keyspaces as complete.
+        if (
+          headers[ACCEPT_KEYSPACES_HEADER] !== 'true' &&
+          (await keyspaces.list(context)).length > 0
+        ) {
+          const text = 'The cluster has keyspaces, which this mkv cannot back up: use a newer mkv';
+          throw new MatrixError('UNSUPPORTED', text);
+        }
         const snapshot = await snapshots.create(request, context);
         audit({ snapshot: snapshot.id });
         return jsonResponse(snapshotToJson(snapshot), 201);
@@ -95,6 +109,7 @@ async function readPage(
   checkBound(start);
   const read = () => snapshots.read({ id, shardId, storeId, start }, context);
   const page = await readWithinBudget(read, context);
+  checkClientReads(page, request.headers);
   return rawResponse(encodePage(page), { 'content-type': 'application/octet-stream' });
 }
 

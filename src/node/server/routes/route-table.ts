@@ -67,7 +67,7 @@ export function allRoutes(options: RouteOptions): Route[] {
     ...adminRoutes(admin),
     ...memberRoutes(admin),
     ...activityRoutes(admin),
-    ...clusterSnapshotRoutes(options.snapshots),
+    ...clusterSnapshotRoutes(options.snapshots, options.keyspaces),
     WHOAMI_ROUTE,
     ...policyRoutes(options.policyAdmin),
     ...restoreRoutes(options.restore),
