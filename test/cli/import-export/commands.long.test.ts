@@ -152,9 +152,11 @@ async function leavePartial(lines: string): Promise<void> {
   await appendFile(`${file}.partial`, lines);
 }
 
-test('export names --no-snapshot if the cluster has no snapshot for it', async () => {
-  node.kv.readsConsistently = false;
-  assert.match((await mkv(['export', file])).notes, /version 13.* pass --no-snapshot/);
+test('export names --no-snapshot if the cluster has no snapshot for it', async (t) => {
+  const tooWide = new MatrixError('TOO_LARGE', 'The range is too wide');
+  t.mock.method(node.kv, 'openSnapshot', () => Promise.reject(tooWide));
+  await fill(Object.fromEntries(Array.from({ length: 1200 }, (_, index) => [`k${index}`, 'new'])));
+  assert.match((await mkv(['export', file])).notes, /too wide.* pass --no-snapshot/);
   assert.equal((await mkv(['export', file, '--no-snapshot'])).code, 0);
 });
 
