@@ -94,8 +94,6 @@ export class Node extends CoreNode {
       limits: config.replicaLimits,
       awaitsRestore: config.awaitsRestore === true,
       stale: this.data.staleReplicas,
-      clusterVersion,
-      committedVersion,
       isBackingUp: (): boolean => backup.participant.isActive,
       isCrowded: () => storage.disk.level !== 'roomy',
       onFatal: (error) => this.fatal(error),

@@ -112,7 +112,6 @@ const TRANSACTION_STEPS: readonly Uint8Array[] = (
         { position: 2, key: utf8('lm'), isCheck: false, ...held, value: 1n },
       ],
     },
-    { type: 'lock-range', ...step, key: utf8('l'), end: utf8('m') },
     { type: 'lock-ranges', ...step, ranges: [{ start: utf8('k'), end: utf8('n') }] },
     { type: 'abort', ...step },
     { type: 'resolve', ...step, key: utf8('l'), version: 5 },
@@ -227,7 +226,11 @@ export const LOG_ENTRIES: readonly Target[] = [
   }),
   bytesDecoder('transaction-command', {
     samples: TRANSACTION_STEPS,
-    decode: decodeTransactionCommand,
+    // The limit of an old `lock-range` has no encoding.
+    decode: (bytes): TransactionCommand => ({
+      ...decodeTransactionCommand(bytes),
+      ...{ locksMax: 0 },
+    }),
     encode: encodeTransactionCommand,
     isRejection: isDecodeError,
   }),

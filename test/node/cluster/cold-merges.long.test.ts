@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { KEYSPACE_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { LocalMerges } from '../../../src/node/features/kv/resizing/local-merges.ts';
 import { Splitter } from '../../../src/node/features/kv/resizing/splitter.ts';
 import { ShardValues } from '../../../src/node/features/kv/state/shard-values.ts';
@@ -189,7 +188,6 @@ test('a shard with a million keys stays, because each of its parts would cost a 
 for (const [reason, config] of Object.entries({
   'both together are too large': { shardCapacityBytes: 512 },
   'only empty shards may merge': { mergePercent: 0 },
-  'the cluster version is too low': { supportedVersion: KEYSPACE_VERSION },
 })) {
   test(`a cold shard stays if ${reason}`, async () => {
     const { cluster, fill, starts } = await start({ mergeAfterMs: 15_000, ...config });

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BATCH_WRITES_MAX, SMALL_BATCH_WRITES_MAX } from '../../../src/lib/api/kv/batches.ts';
 import { EMPTY } from '../../../src/lib/kernel/bytes.ts';
-import { SLICED_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { startFeatures } from './feature-cluster.ts';
 import { NodeCluster } from './node-cluster.ts';
 
@@ -44,17 +43,4 @@ test('the results of concurrent full batches do not fill the session of their cl
 test('a new cluster accepts a large batch as its first request', async () => {
   const cluster = await NodeCluster.open(3);
   assert.ok((await cluster.settle(cluster.client('client', ['n1']).batch(OVER))).applied);
-});
-
-test('below cluster version 13, a large batch fails at once with TOO_LARGE', async () => {
-  const configOf = () => ({ supportedVersion: SLICED_VERSION });
-  const cluster = await NodeCluster.open(3, { configOf });
-  const client = cluster.client('client', ['n1']);
-  const rejects = () => assert.rejects(cluster.settle(client.batch(OVER)), { code: 'TOO_LARGE' });
-  await rejects();
-  const { clock } = cluster.member('n1');
-  const startedAt = clock.now();
-  await rejects();
-  assert.ok(clock.now() - startedAt < 100);
-  assert.ok((await cluster.settle(client.batch(OVER.slice(1)))).applied);
 });

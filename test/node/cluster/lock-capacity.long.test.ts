@@ -5,15 +5,10 @@ import { test } from 'node:test';
 import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { PROMPT_MS, put, start, times } from './lock-cluster.ts';
 
-for (const [supportedVersion, clients] of [
-  [13, 24],
-  [14, 30],
-] as const) {
-  test(`at cluster version ${supportedVersion}, transactions with 40 ranges take turns`, async () => {
-    const { transact, measure } = await start({ supportedVersion });
-    assert.ok((await measure(times(clients, () => transact({ ranges: 40 })))) < PROMPT_MS);
-  });
-}
+test('transactions with 40 ranges take turns', async () => {
+  const { transact, measure } = await start();
+  assert.ok((await measure(times(30, () => transact({ ranges: 40 })))) < PROMPT_MS);
+});
 
 test('a full lock table is named in the error, and stuck range locks leave room', async () => {
   const { cluster, transact, measure, cutFirstShard } = await start();

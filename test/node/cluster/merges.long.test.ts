@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { WATCH_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { dataKey, isDataKey, metaCopyKey, metaKey } from '../../../src/node/core/storage/keys.ts';
 import { MemoryEngine } from '../../../src/node/core/storage/testing/memory-engine.ts';
 import { MergeGate } from '../../../src/node/core/store/replicas/merge-gate.ts';
@@ -61,7 +60,6 @@ test('emptied shards merge into the last one, and versions keep growing', async 
 for (const [reason, config] of Object.entries({
   'merges are disabled': { mergeAfterMs: 0 },
   'its time has not passed': { mergeAfterMs: 60_000 },
-  'the cluster version is too low': { supportedVersion: WATCH_VERSION },
 })) {
   test(`an empty shard stays if ${reason}`, async () => {
     const { cluster, remove, starts } = await start(config);

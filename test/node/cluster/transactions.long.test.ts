@@ -5,10 +5,6 @@ import { test } from 'node:test';
 import type { Transaction } from '../../../src/client/connect.ts';
 import type { BatchEntry, KeyPut } from '../../../src/lib/api/kv/kv-types.ts';
 import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
-import {
-  RESTORE_VERSION,
-  SUPPORTED_CLUSTER_VERSION,
-} from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { commitRange, locksRange } from '../../../src/node/core/storage/keys.ts';
@@ -242,23 +238,6 @@ test('a batch whose prepare gets no response is reported as not applied', async 
   const unknown = batch('n4', [put('a', 'x'), put('c', 'x')], 500);
   await assert.rejects(cluster.settle(unknown), { code: 'TIMEOUT', outcome: 'unknown' });
   assert.deepEqual(await readAll('a', 'c'), [undefined, undefined]);
-});
-
-test('batches across shards and checks wait for the upgrade of the last node', async () => {
-  let supportedVersion = RESTORE_VERSION;
-  const { cluster, batch } = await start({
-    configOf: (name) => (name === 'n3' ? { supportedVersion } : {}),
-  });
-  const across = [put('a', 'x'), put('c', 'x')];
-  const check = { type: 'check', key: utf8('a2'), precondition: { type: 'absent' } } as const;
-  await assert.rejects(cluster.settle(batch('n1', across)), { code: 'INVALID_ARGUMENT' });
-  await assert.rejects(cluster.settle(batch('n1', [check])), {
-    code: 'UNSUPPORTED',
-    message: /cluster version 5/,
-  });
-  supportedVersion = SUPPORTED_CLUSTER_VERSION;
-  await cluster.restart('n3');
-  assert.equal((await cluster.settle(batch('n1', [...across, check]))).applied, true);
 });
 
 test('snapshots under load hold each batch entirely or not at all', async () => {

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { TRANSACTION_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { startFeatures } from './feature-cluster.ts';
 
 const TIMERS = 0x11;
@@ -73,19 +72,4 @@ test('more keys than a leader holds in memory expire, with equal and distinct de
   assert.equal((await keys()).length, 21);
   await cluster.run(1200);
   assert.deepEqual(await keys(), ['a']);
-});
-
-test('a TTL, a lease and a watch wait for cluster version 6', async () => {
-  const { call, put } = await startFeatures({ supportedVersion: TRANSACTION_VERSION });
-  const error = { code: 'UNSUPPORTED', message: /cluster version 6/ };
-  const name = utf8('a');
-  await assert.rejects(put('a', 'x', { ttlMs: 1000 }), error);
-  await assert.rejects(
-    call((kv, context) => kv.grant({ name, ttlMs: 1000 }, context)),
-    error,
-  );
-  await assert.rejects(
-    call((kv, context) => kv.watch({ start: name, end: utf8('b'), waitMs: 0 }, context)),
-    error,
-  );
 });

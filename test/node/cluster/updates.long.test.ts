@@ -5,12 +5,7 @@ import { test } from 'node:test';
 import { onlyIncrement } from '../../../src/lib/api/kv/counters.ts';
 import type { BatchEntry } from '../../../src/lib/api/kv/kv-types.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import {
-  COLD_MERGE_VERSION,
-  FIRST_CLUSTER_VERSION,
-} from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { Replica } from '../../../src/node/core/shard/replica.ts';
-import { OwnIdentity } from '../../../src/node/integrity/disk-identity/own-identity.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
 import { startFeatures, textOf } from './feature-cluster.ts';
 
@@ -276,30 +271,4 @@ test('a watch tells an expiry from a delete', async () => {
   await put('c', 'v', { ttlMs: 9000 });
   await call((kv, context) => kv.delete({ key: utf8('c') }, context));
   assert.deepEqual(await deletes(), ['a expired', 'c deleted']);
-});
-
-test('a leader that learns the cluster version late still marks its expiries', async (t) => {
-  const { cluster, put, grant, watchDeletes } = await start();
-  const deletes = await watchDeletes();
-  await put('a', 'v', { ttlMs: 1000 });
-  await put('c', 'v', { lease: await grant(1000) });
-  t.mock.getter(OwnIdentity.prototype, 'reportedVersion', () => FIRST_CLUSTER_VERSION);
-  await cluster.run(5000);
-  t.mock.restoreAll();
-  assert.deepEqual(await deletes(), ['a expired', 'c expired']);
-});
-
-test('below cluster version 10, updates are rejected and expiries are plain deletes', async () => {
-  const { cluster, batch, put, grant, watchDeletes } = await start({
-    supportedVersion: COLD_MERGE_VERSION,
-  });
-  const unsupported = { code: 'UNSUPPORTED', message: /cluster version 10/ };
-  await assert.rejects(batch(increment('a')), unsupported);
-  await assert.rejects(batch(touch('a')), unsupported);
-  await assert.rejects(put('a', 'v', { keepTtl: true }), unsupported);
-  const deletes = await watchDeletes();
-  await put('a', 'v', { ttlMs: 100 });
-  await put('c', 'v', { lease: await grant(1000) });
-  await cluster.run(5000);
-  assert.deepEqual(await deletes(), ['a deleted', 'c deleted']);
 });

@@ -1,7 +1,6 @@
 // A store that serves keys without routing, as the tests of one or a few stores need it.
 
 import assert from 'node:assert/strict';
-import { FIRST_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import type { ShardKind } from '../../../src/node/core/shard/model/state-machine.ts';
 import { Store, type StoreOptions } from '../../../src/node/core/store/store.ts';
@@ -26,7 +25,6 @@ export function kvStore(options: KvStoreOptions): { store: Store; kv: KvLeader }
     kind: kinds.kv,
     capacityBytes: options.capacityBytes,
     awaitsRestore: false,
-    clusterVersion: () => FIRST_CLUSTER_VERSION,
     isBackingUp: () => false,
     isCrowded: () => false,
   });

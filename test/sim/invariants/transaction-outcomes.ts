@@ -98,7 +98,6 @@ function follow(
         prepared.add(toMapKey(key));
       }
       return undefined;
-    case 'lock-range':
     case 'lock-ranges':
       for (const { start } of rangesOf(command)) ranges.add(toMapKey(start));
       return undefined;

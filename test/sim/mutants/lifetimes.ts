@@ -134,9 +134,9 @@ export const LIFETIMES: readonly Mutant[] = [
     text: 'The end of a lease deletes a key that was written since',
     edits: [
       {
-        file: 'node/features/kv/expiry/leases.ts',
-        replace: '{ key, precondition }',
-        by: '{ key }',
+        file: 'node/features/kv/state/shard-values.ts',
+        replace: 'conditionHeld: isBound',
+        by: 'conditionHeld: true',
       },
     ],
     scenario: 'leases',

@@ -13,7 +13,6 @@ import { FAST, Race, SLOW, scanOf } from '../reads/race.ts';
 import { READ_KINDS, ReadClients } from '../reads/read-clients.ts';
 import { statesOf, statesOfItems, toWrite } from '../reads/recorded-calls.ts';
 import type { Scene } from '../scenario.ts';
-import type { Actor, ActorContext } from '../simulation.ts';
 import { callNode, openClient } from '../watches/node-calls.ts';
 import { SIX } from '../world/topologies.ts';
 import { forbidLockTimeouts } from './lock-timeouts.ts';
@@ -74,20 +73,12 @@ export const RACE_SCENARIOS = {
   'slow-pages': scripted([scanAcrossDelay, scanAcrossLock, scanSlowlyBesideWriters]),
   /** A page meets the locks of two acknowledged batches, which are resolved one by one. */
   'two-locks': scripted([scanAcrossTwoLocks]),
-  /** A node gets reads before it has learned the cluster version. */
-  'unknown-version': scripted([scanOnNewDisk]),
   /** A client breaks the rules, and must get an error instead of a wrong result. */
   'invalid-calls': scripted([reuseStamp, scanWithNegativeLimit]),
   /** Transactions lock the same ranges, and abort each other. */
   'range-conflicts': scripted([contendForRanges], { onBegin: forbidLockTimeouts }),
   /** Transactions that share no key need more range locks than their shards have. */
   'full-lock-tables': scripted([fillLockTables], { onBegin: forbidLockTimeouts }),
-  /** A node has a release that cannot decode a large batch. */
-  'early-large-batch': {
-    scene: { ...IDLE, releases: 'reverted', actors: [sendLargeBatch], faultsMs: 3_000 },
-    strikes: [[]],
-    gapMsMax: 3_000,
-  },
 } satisfies Readonly<Record<string, TargetedScenario>>;
 
 function scripted(scripts: readonly Script[], settings: Scene = {}): TargetedScenario {
@@ -386,33 +377,6 @@ async function fillLockTables(race: Race): Promise<void> {
     violated('Transactions that share no key blocked each other');
 }
 
-async function scanOnNewDisk(race: Race): Promise<void> {
-  const { context, a, b } = race;
-  const { world } = context;
-  const node = 'six';
-  const serviceOf = () =>
-    world
-      .targets()
-      .find(({ name }) => name === node)
-      ?.endpoint()?.fullKv;
-  const before = serviceOf();
-  world.inject({ type: 'wipe', node, downMs: 100 });
-  world.inject({ type: 'isolate', node, forMs: 1_000 });
-  await race.sleep(500);
-  if (serviceOf() === before) return;
-  world.delayCalls(({ from, type }) =>
-    from === node && type === 'scan' ? race.put(a, b).then(() => {}) : undefined,
-  );
-  const options = { ...SLOW, node };
-  const read = { keys: [a, b].map(utf8), ranges: [], noWait: true };
-  const [response] = await Promise.all([
-    callNode(context, (kv, call) => kv.read(read, call), options),
-    race.calls.page(scanOf(a, b), options),
-  ]);
-  if (response.type !== 'ok' && response.code === 'UNSUPPORTED')
-    violated('A node with a new disk made a client fall back to single reads');
-}
-
 async function reuseStamp(race: Race): Promise<void> {
   const session = { clientId: new Uint8Array(16).fill(0x7f), sequence: 1, acknowledgedBelow: 1 };
   const send = (...keys: readonly string[]) => {
@@ -476,13 +440,4 @@ function keepCalling(call: () => Promise<unknown>): () => Promise<unknown> {
     isStopped = true;
     return clients;
   };
-}
-
-function sendLargeBatch(context: ActorContext): Actor {
-  const batch = Array.from({ length: 1_025 }, (_, at) => toWrite({ key: `~${at}` }));
-  const settle = async (): Promise<void> => {
-    const { type } = await callNode(context, (kv, call) => kv.batch(batch, call), FAST);
-    if (type !== 'fail') violated('A large batch was proposed although a node has an old release');
-  };
-  return { start: () => {}, leave: () => {}, isDone: () => true, settle };
 }

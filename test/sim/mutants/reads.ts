@@ -5,7 +5,6 @@ import type { Edit, Mutant } from './mutant.ts';
 
 const COLLECTOR = 'node/features/kv/reads/collector.ts';
 const HOLDS = 'node/features/kv/reads/holds.ts';
-const ROUTER = 'node/features/kv/kv-router.ts';
 const TABLE = 'node/features/kv/state/transactions/transaction-table.ts';
 const VALUES = 'node/features/kv/state/shard-values.ts';
 const NO_ORDER = /No serial order explains the reads/;
@@ -338,38 +337,6 @@ export const READS: readonly Mutant[] = [
     ],
     scenario: 'phantoms',
     check: NO_ORDER,
-    runsMax: 6,
-  },
-  {
-    name: 'unknown-version-tears-scan',
-    text: 'A node that has not learned the cluster version scans like an old cluster',
-    edits: [
-      { file: ROUTER, replace: "this.#gate.has('read') ? this.#reads", by: 'false ? this.#reads' },
-    ],
-    scenario: 'unknown-version',
-    check: NO_ORDER,
-    runsMax: 6,
-  },
-  {
-    name: 'unknown-version-rejects-read',
-    text: 'A node that has not learned the cluster version rejects a read as unsupported',
-    edits: [{ file: ROUTER, replace: 'this.#ranges.scan(probe,', by: 'Promise.resolve(probe,' }],
-    scenario: 'unknown-version',
-    check: /fall back to single reads/,
-    runsMax: 6,
-  },
-  {
-    name: 'large-batch-ungated',
-    text: 'A large batch does not wait for the cluster version',
-    edits: [
-      {
-        file: 'lib/api/kv/batches.ts',
-        replace: 'writes.length > SMALL_BATCH_WRITES_MAX',
-        by: 'false',
-      },
-    ],
-    scenario: 'early-large-batch',
-    check: /large batch was proposed/,
     runsMax: 6,
   },
 ];

@@ -72,8 +72,8 @@ export const UPDATES: readonly Mutant[] = [
     edits: [
       {
         file: 'node/features/kv/expiry/leases.ts',
-        replace: 'binding, { isExpired, next })',
-        by: 'binding, { isExpired: true, next })',
+        replace: 'binding.version, isExpired }',
+        by: 'binding.version, isExpired: true }',
       },
     ],
     scenario: 'updates',

@@ -14,7 +14,7 @@ import { isSameLease, type LeaseId } from './lease-id.ts';
 import type { RangeCheck } from './reads.ts';
 
 export const BATCH_WRITES_MAX = 16_384;
-/** The limit below cluster version 13, where a replica may be unable to decode a larger commit. */
+/** Every node has the memory for a batch of this size, and its results need no extra weight. */
 export const SMALL_BATCH_WRITES_MAX = 1024;
 const KEY_BYTES_SHOWN = 64;
 /** A shard stores 256 KiB of a session's results, and a session spans a total weight of 4,096. */
@@ -31,14 +31,7 @@ interface EntryKind<Entry> {
   readonly resultWeight: number;
   /** The size without the key. */
   bytes(entry: Entry): number;
-  /** The version-gated feature that the entry needs, or undefined if every version applies it. */
-  feature(entry: Entry): EntryFeature | undefined;
 }
-
-/** Features of the version gate, from the highest cluster version to the lowest. */
-const FEATURES = ['update', 'lifetime', 'check'] as const;
-
-type EntryFeature = (typeof FEATURES)[number];
 
 const WRITE = { access: ['write'], writesValue: true, resultWeight: 0 } as const;
 
@@ -46,21 +39,16 @@ const KINDS: { readonly [Entry in BatchEntry as Entry['type']]: EntryKind<Entry>
   put: {
     ...WRITE,
     bytes: ({ value, lease }) => value.length + (lease?.name.length ?? 0),
-    feature: ({ ttlMs, lease, keepTtl }) => {
-      if (keepTtl === true) return 'update';
-      return ttlMs === undefined && lease === undefined ? undefined : 'lifetime';
-    },
   },
-  delete: { ...WRITE, writesValue: false, bytes: () => 0, feature: () => undefined },
-  check: { ...WRITE, access: ['read'], writesValue: false, bytes: () => 0, feature: () => 'check' },
-  touch: { ...WRITE, bytes: ({ padding = 0 }) => padding, feature: () => 'update' },
+  delete: { ...WRITE, writesValue: false, bytes: () => 0 },
+  check: { ...WRITE, access: ['read'], writesValue: false, bytes: () => 0 },
+  touch: { ...WRITE, bytes: ({ padding = 0 }) => padding },
   increment: {
     // An increment needs `read` too, because its result reveals the value.
     access: ['write', 'read'],
     writesValue: true,
     resultWeight: 1 / 4,
     bytes: () => 0,
-    feature: () => 'update',
   },
 };
 
@@ -85,12 +73,6 @@ export function sessionWeightOf(writes: readonly BatchEntry[], checksRanges = fa
     checksRanges || writes.some((write) => isUpdate(write) || write.precondition !== undefined);
   const bytes = writes.length * RESULT_BYTES[mayBeRejected ? 'rejected' : 'applied'];
   return weight + Math.ceil(bytes / RESULT_BYTES_PER_WEIGHT);
-}
-
-/** The feature with the highest cluster version that any of the entries needs. */
-export function featureOf(writes: readonly BatchEntry[]): EntryFeature | 'largeBatch' | undefined {
-  if (writes.length > SMALL_BATCH_WRITES_MAX) return 'largeBatch';
-  return FEATURES.find((name) => writes.some((write) => kindOf(write).feature(write) === name));
 }
 
 /** The first key that occurs twice. */

@@ -278,18 +278,6 @@ describe('Router', () => {
     assert.ok(read.found);
   });
 
-  test('lesson 10: a batch whose keys a split has separated is rejected, and nothing is written', async () => {
-    const cluster = new TestCluster();
-    const group = cluster.addShard({ id: 1 }, 1);
-    const router = cluster.router();
-    await cluster.settle(router.get(KEY, { deadline: 5000 }));
-    const left = cluster.split(group, utf8('m'), 2);
-    const batch = router.batch([batched('a'), batched('z')], { deadline: 5000 });
-    const error = await failureOf(cluster.settle(batch));
-    assert.deepEqual([error.code, error.outcome], ['INVALID_ARGUMENT', 'not-applied']);
-    assert.equal(group.applied + left.applied, 0);
-  });
-
   test('lesson 4: a batch whose response is lost is applied once, even after a split', async () => {
     const cluster = new TestCluster();
     const group = cluster.addShard({ id: 1 }, 1);

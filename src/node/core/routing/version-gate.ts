@@ -1,8 +1,7 @@
 // Holds back the calls that need a higher cluster version than this node has learned (ADR 0040).
 
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
-import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
-import type { CallContext } from './call-context.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { ignoreCallFailure } from './fan-out.ts';
 
 export interface VersionGateOptions {
@@ -13,47 +12,9 @@ export interface VersionGateOptions {
   readonly committedVersion: (deadline: number) => Promise<number>;
 }
 
-/** The version that each feature needs, and the subject of the error message without it. */
-type Features<Name extends string> = Readonly<Record<Name, { subject: string; version: number }>>;
-
 /** A new cluster reaches its version moments after it has started to serve. */
 const WAIT_MS = 5000;
 const POLL_MS = 50;
-
-export class VersionGate<Feature extends string> {
-  readonly #features: Features<Feature>;
-  readonly #options: VersionGateOptions;
-
-  constructor(features: Features<Feature>, options: VersionGateOptions) {
-    this.#features = features;
-    this.#options = options;
-  }
-
-  /** Waits briefly for the version. Fails with UNSUPPORTED only if the whole cluster lacks it. */
-  run<Result>(
-    feature: Feature,
-    context: CallContext,
-    call: () => Promise<Result>,
-  ): Promise<Result> {
-    if (this.has(feature)) return call();
-    return requireVersion(this.#options, this.#features[feature], context.deadline).then(call);
-  }
-
-  /**
-   * Whether this node has learned the feature's version. False does not prove an old cluster: the
-   * node may have a new disk or have missed an upgrade. It learns the version from a peer's
-   * handshake, which precedes any response of that peer.
-   */
-  has(feature: Feature): boolean {
-    return this.#options.clusterVersion() >= this.#features[feature].version;
-  }
-
-  /** Turns an outdated peer's UNSUPPORTED into UNAVAILABLE if the cluster has the feature. */
-  errorOf(feature: Feature, error: unknown): unknown {
-    if (!hasCode(error, 'UNSUPPORTED') || !this.has(feature)) return error;
-    return new MatrixError('UNAVAILABLE', error.text, { outcome: 'not-applied', cause: error });
-  }
-}
 
 export interface GatedFeature {
   /** Begins the error message. */

@@ -41,7 +41,6 @@ export interface KvLeaderOptions {
   readonly limits?: Partial<LeaderLimits> | undefined;
   readonly awaitsRestore: boolean;
   /** The highest version that this node has learned. */
-  readonly clusterVersion: () => number;
   /** True while the store takes part in a cluster snapshot. */
   readonly isBackingUp: () => boolean;
   /** True unless the disk is `roomy`. */

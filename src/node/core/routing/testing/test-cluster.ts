@@ -21,7 +21,6 @@ import {
   rangesOverlap,
   toMapKey,
 } from '../../../../lib/kernel/bytes.ts';
-import { FIRST_CLUSTER_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../../lib/kernel/observer.ts';
 import { SeededRandom } from '../../../../lib/kernel/random.ts';
@@ -39,12 +38,14 @@ import {
   type DirectedRange,
   RANGE_LIMITS,
   type RangeLimits,
+  RangeRequests,
 } from '../../../features/kv/keys/range-requests.ts';
 import type { ShardCount, ShardGet, ShardScan } from '../../../features/kv/keys/read-requests.ts';
 import type { ShardWrite } from '../../../features/kv/keys/write-requests.ts';
 import { KvRouter } from '../../../features/kv/kv-router.ts';
 import type { BatchCommand, WriteCommand } from '../../../features/kv/state/commands.ts';
-import { entriesOf } from '../../../features/kv/state/shard-command.ts';
+import type { CommandResult } from '../../../features/kv/state/results.ts';
+import { entriesOf, type ShardCommand } from '../../../features/kv/state/shard-command.ts';
 import { PriorityClock } from '../../../features/kv/transactions/priority-clock.ts';
 import { TRANSACT } from '../../../features/kv/transactions/transact-operation.ts';
 import { AddressBook } from '../../../prophet/client/address-book.ts';
@@ -149,7 +150,7 @@ export class TestCluster {
       limits?: Partial<RoutingLimits & RangeLimits>;
       addressBook?: AddressBook;
     } = {},
-  ): KvRouter & { readonly core: Router } {
+  ): KvRouter & { readonly core: Router; readonly ranges: RangeRequests } {
     const { addressBook = new AddressBook([]) } = options;
     if (options.addressBook === undefined) {
       addressBook.learn([...this.stores.keys()].map(descriptorOf));
@@ -166,18 +167,16 @@ export class TestCluster {
       ...(options.limits === undefined ? {} : { limits: options.limits }),
     });
     local?.serve(core.operations);
-    const kv = new KvRouter({
+    const ports = {
       clock: this.clock,
       random: this.random,
       observer: NOOP_OBSERVER,
       router: core,
-      callPins: () => Promise.reject(new Error('This cluster version has no snapshots')),
+      callPins: () => Promise.reject(new Error('These stores have no snapshots')),
       clusterId: '',
-      clusterVersion: () => FIRST_CLUSTER_VERSION,
-      committedVersion: async () => FIRST_CLUSTER_VERSION,
       rangeLimits: { ...RANGE_LIMITS, ...options.limits },
-    });
-    return Object.assign(kv, { core });
+    };
+    return Object.assign(new KvRouter(ports), { core, ranges: new RangeRequests(ports) });
   }
 
   async call(address: string, sent: PeerRequestInit, options: CallOptions): Promise<PeerResponse> {
@@ -271,12 +270,16 @@ export class TestStore implements LocalStore {
     this.#cluster = cluster;
   }
 
-  /** The routers of these tests stay at the first cluster version. */
-  readonly transact = (): Promise<never> =>
-    Promise.reject(new MatrixError('UNSUPPORTED', 'This store has only the first commands'));
+  async transact(
+    { shardId, command }: ShardWrite<ShardCommand>,
+    deadline: number,
+  ): Promise<CommandResult> {
+    if (command.type !== 'batch') return await unsupported();
+    return { type: 'batch-written', ...(await this.writeBatch({ shardId, command }, deadline)) };
+  }
 
   serve(table: OperationTable): OperationTable {
-    table.add({ reads: this, writes: this, rangeDeletes: { run: this.transact } }, KEY_OPERATIONS);
+    table.add({ reads: this, writes: this, rangeDeletes: { run: unsupported } }, KEY_OPERATIONS);
     table.add({ writes: this, priority: new PriorityClock(this.#cluster.clock) }, [TRANSACT]);
     return table;
   }
@@ -462,6 +465,10 @@ export class TestStore implements LocalStore {
     }
     return value;
   }
+}
+
+function unsupported(): Promise<never> {
+  return Promise.reject(new MatrixError('UNSUPPORTED', 'This store has only plain writes'));
 }
 
 function routeOf({ meta, leaderStoreId, term }: Group): RoutesResponse['routes'][number] {

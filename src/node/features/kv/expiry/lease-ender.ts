@@ -6,12 +6,10 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardAddress } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
 import type { WriteRequests } from '../keys/write-requests.ts';
-import { isExpiryMarked } from './expiry-mark.ts';
 import type { Leases } from './leases.ts';
 
 export interface LeaseEnderOptions extends Pick<StoreContext, 'clock' | 'observer' | 'failed'> {
   readonly writes: WriteRequests;
-  readonly clusterVersion: () => number;
   /** Absent in tests of a store without routing. */
   readonly leases?: Pick<Leases, 'sweep'> | undefined;
 }
@@ -48,10 +46,9 @@ export class LeaseEnder {
   }
 
   async #run({ shardId, generation }: ShardAddress, lease: LeaseId): Promise<void> {
-    const { writes, leases, clock, observer, clusterVersion } = this.#options;
-    const isMarked = isExpiryMarked(clusterVersion());
+    const { writes, leases, clock, observer } = this.#options;
     // Propose locally and do not route, because a new leader must apply its own grace period.
-    const command = { type: 'expire-lease', generation, lease, isMarked } as const;
+    const command = { type: 'expire-lease', generation, lease, isMarked: true } as const;
     const result = await writes.transact({ shardId, command }, clock.now() + COMMAND_MS);
     if (result.type !== 'lease-ended') return;
     await leases?.sweep(lease, result);

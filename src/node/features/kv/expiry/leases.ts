@@ -2,12 +2,7 @@
 // lease and its keys may be in different shards, and any node can do any of this.
 
 import { LEASE_KEY_BYTES_MAX, LEASE_KEYS_MAX } from '../../../../lib/api/kv/kv-limits.ts';
-import type {
-  BatchEntry,
-  ScanRequest,
-  ScanResult,
-  WriteResult,
-} from '../../../../lib/api/kv/kv-types.ts';
+import type { BatchEntry, ScanRequest, ScanResult } from '../../../../lib/api/kv/kv-types.ts';
 import { type LeaseId, withSecret } from '../../../../lib/api/kv/lease-id.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
 import { keyAfter } from '../../../../lib/kernel/bytes.ts';
@@ -15,7 +10,7 @@ import { inPart, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID, type ShardId } from '../../../../lib/kernel/ids.ts';
 import type { CallContext } from '../../../core/routing/call-context.ts';
 import { visitAll } from '../../../core/routing/visit-all.ts';
-import type { DeleteRequest, GrantRequest, KvContext, Lease } from '../kv-service.ts';
+import type { GrantRequest, KvContext, Lease } from '../kv-service.ts';
 import { type Binding, PENDING_VERSION } from '../state/expiry/expiry-commands.ts';
 import type { CommandResult, LeaseEnd } from '../state/results.ts';
 import { leaseNotFound, unexpected } from '../transactions/transact-operation.ts';
@@ -23,8 +18,7 @@ import { groupByShard, type TransactionContext } from '../transactions/transacti
 
 export interface LeasesOptions
   extends Pick<TransactionContext, 'clock' | 'random' | 'send' | 'known'> {
-  /** These three wait for a lock on the key, because its transaction may have bound the key. */
-  delete(request: DeleteRequest, call: CallContext): Promise<WriteResult>;
+  /** These two wait for a lock on the key, because its transaction may have bound the key. */
   batch(writes: readonly BatchEntry[], call: CallContext): Promise<unknown>;
   scan(request: ScanRequest, call: CallContext): Promise<ScanResult>;
 }
@@ -80,7 +74,8 @@ export class Leases {
     let failure: MatrixError | undefined;
     const remove = async (binding: Binding): Promise<void> => {
       try {
-        await this.#delete(binding, { isExpired, next });
+        const sweep = { boundVersion: binding.version, isExpired };
+        await this.#options.batch([{ type: 'delete', key: binding.key, sweep }], next());
       } catch (error) {
         if (!isStuck(error)) throw error;
         failure = error;
@@ -158,24 +153,6 @@ export class Leases {
       }
       await send({ type: 'prune', lease, bindings }, ownCall(call)).run();
     }
-  }
-
-  /**
-   * A sweeping delete needs cluster version 10, which this node may not have learned. A marked
-   * expiry proves that version, and so does a key that has kept its lease.
-   */
-  async #delete(
-    binding: Binding,
-    { isExpired, next }: { readonly isExpired: boolean; next(): CallContext },
-  ): Promise<void> {
-    const { key, version } = binding;
-    if (!isExpired) {
-      const precondition = { type: 'version', version } as const;
-      const { applied, existed } = await this.#options.delete({ key, precondition }, next());
-      if (applied || !existed || (await this.isStale(binding, next()))) return;
-    }
-    const sweep = { boundVersion: version, isExpired };
-    await this.#options.batch([{ type: 'delete', key, sweep }], next());
   }
 
   #skip(shardId: ShardId, error: MatrixError): void {

@@ -16,7 +16,6 @@ import type { WriteRequests } from '../keys/write-requests.ts';
 import { type KvReplica, type KvShards, leaderTime, withTime } from '../kv-shards.ts';
 import { deadlineOf, type TimerChange } from '../state/expiry/timers.ts';
 import type { LockWaits } from '../transactions/lock-waits.ts';
-import { isExpiryMarked } from './expiry-mark.ts';
 import { HeldTimers } from './held-timers.ts';
 import type { LeaseEnder } from './lease-ender.ts';
 import { OverdueKeys } from './overdue-keys.ts';
@@ -30,7 +29,6 @@ export interface ShardExpirerOptions
   readonly writes: WriteRequests;
   readonly lockWaits: LockWaits;
   readonly leaseEnder: LeaseEnder;
-  readonly clusterVersion: () => number;
   /** Shared by all shards, so that their scans leave threads for the WAL. */
   readonly scans: Semaphore;
   /** The number of timers to hold in memory. */
@@ -221,9 +219,8 @@ export class ShardExpirer {
   }
 
   async #expireKeys(keys: readonly Uint8Array[]): Promise<void> {
-    const { writes, observer, clusterVersion } = this.#options;
-    const isMarked = isExpiryMarked(clusterVersion());
-    const command = { type: 'expire', generation: this.#generation, keys, isMarked } as const;
+    const { writes, observer } = this.#options;
+    const command = { type: 'expire', generation: this.#generation, keys, isMarked: true } as const;
     const request = { shardId: this.#replica.shardId, command, heldSince: this.#runStartedAt };
     const result = await writes.transact(request, this.#deadline());
     if (result.type === 'expired')

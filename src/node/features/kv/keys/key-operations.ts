@@ -1,7 +1,8 @@
 // The shard operations on plain keys.
 
-import { featureOf } from '../../../../lib/api/kv/batches.ts';
+import { isUpdate, SMALL_BATCH_WRITES_MAX } from '../../../../lib/api/kv/batches.ts';
 import type {
+  BatchEntry,
   BatchResult,
   CountResult,
   GetResult,
@@ -93,7 +94,7 @@ export const DELETE: ShardOperation<'delete', KeyLeader, Write<'delete'>, WriteR
   decodeResult: (result) => (result.case === 'delete' ? result.value : undefined),
 };
 
-/** Sends a batch below cluster version 5. Later versions use `TRANSACT`. */
+/** Only a node of 0.2.0 sends this, until its first handshake on an empty disk. */
 export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, BatchResult> = {
   name: 'batch',
   keyOf: ({ writes }) => writes[0]?.key ?? EMPTY,
@@ -104,10 +105,8 @@ export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, Bat
   decodeRequest: (batch, { message }) => {
     const writes = fromBatchRequest(batch);
     for (const { key } of writes) checkedKey(key);
-    const feature = featureOf(writes);
-    if (feature !== undefined && feature !== 'check') {
-      throw invalid('A TTL, lease or update needs `transact`');
-    }
+    if (writes.length > SMALL_BATCH_WRITES_MAX || !writes.every(isPlain))
+      throw invalid('A large batch, TTL, lease or update needs `transact`');
     return { type: 'batch', session: fromSession(message.session), writes };
   },
   encodeResult: (value) => ({ case: 'batch', value }),
@@ -171,6 +170,11 @@ export const DELETE_RANGE: ShardOperation<
 };
 
 export const KEY_OPERATIONS = [GET, PUT, DELETE, BATCH, SCAN, COUNT, DELETE_RANGE];
+
+function isPlain(write: BatchEntry): boolean {
+  if (isUpdate(write)) return false;
+  return write.type !== 'put' || (write.ttlMs === undefined && write.lease === undefined);
+}
 
 function decodeWrite(
   write: Parameters<typeof fromWriteRequest>[0],

@@ -5,6 +5,7 @@ import { EMPTY, type KeyRange, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { TestCluster } from '../../../core/routing/testing/test-cluster.ts';
 import type { KvRouter } from '../kv-router.ts';
+import type { RangeRequests } from './range-requests.ts';
 
 const KEYS = Array.from({ length: 26 }, (_, index) => String.fromCharCode(97 + index));
 
@@ -29,8 +30,12 @@ function keysOf(result: ScanResult): string {
   return result.items.map(({ key }) => Buffer.from(key).toString()).join('');
 }
 
-function scan(cluster: TestCluster, router: KvRouter, wanted: ScanRequest): Promise<ScanResult> {
-  return cluster.settle(router.scan(wanted, { deadline: cluster.clock.now() + 10_000 }));
+function scan(
+  cluster: TestCluster,
+  router: { ranges: RangeRequests },
+  wanted: ScanRequest,
+): Promise<ScanResult> {
+  return cluster.settle(router.ranges.scan(wanted, { deadline: cluster.clock.now() + 10_000 }));
 }
 
 describe('scan', () => {

@@ -380,14 +380,14 @@ export class WriteRequests {
 
 function isLocking(command: ShardCommand): command is LockingCommand {
   const { type } = command;
-  return type === 'prepare' || type === 'lock-range' || type === 'lock-ranges';
+  return type === 'prepare' || type === 'lock-ranges';
 }
 
 function transactionOf(command: ShardCommand): Transaction | undefined {
   return 'transaction' in command ? command.transaction : undefined;
 }
 
-/** The error for a batch across shards, from a node that has not learned cluster version 5. */
+/** The error for a `BATCH` across shards. Its sender repeats it as a transaction. */
 function keysApart(writes: readonly BatchEntry[], meta: ShardMeta): MatrixError {
   const keyOf = (isInRange: boolean): string => {
     const found = writes.find(({ key }) => rangeContains(meta, key) === isInRange);
@@ -395,6 +395,6 @@ function keysApart(writes: readonly BatchEntry[], meta: ShardMeta): MatrixError 
   };
   const text =
     `All keys of a batch must be in one shard: ${keyOf(true)} is in shard ${meta.id}, ` +
-    `${keyOf(false)} is not; write them individually, or upgrade all nodes`;
+    `${keyOf(false)} is not`;
   return invalid(text);
 }

@@ -3,10 +3,6 @@
 
 import { EMPTY, equalBytes } from '../../../../lib/kernel/bytes.ts';
 import { every, type Timer } from '../../../../lib/kernel/clock.ts';
-import {
-  COLD_MERGE_VERSION,
-  MERGE_VERSION,
-} from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { NO_LOAD } from '../../../../lib/kernel/cluster/shard-load.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId, StoreId } from '../../../../lib/kernel/ids.ts';
@@ -34,7 +30,7 @@ export interface MergerOptions extends ProbeOptions, IdleShardsOptions {
   readonly localStore: () => LocalStore | undefined;
   readonly merges: LocalMerges;
   readonly splitter: Pick<Splitter, 'splitBy'>;
-  readonly prophet: Pick<ProphetService, 'routes' | 'cluster'>;
+  readonly prophet: Pick<ProphetService, 'routes'>;
   readonly stale: Pick<StaleReplicas, 'suspect'>;
   /** Delivers the command to the leader of the shard that holds its key. */
   readonly send: (command: Omit<MergeCommand, 'generation'>, deadline: number) => Promise<unknown>;
@@ -61,7 +57,6 @@ export class Merger {
   /** The shards that were due at the start of the current round and were not tried yet. */
   #queue: KvReplica[] = [];
   #isMerging = false;
-  #committedVersion = 0;
   #timer: Timer | undefined;
 
   constructor(options: MergerOptions) {
@@ -135,7 +130,6 @@ export class Merger {
     const { meta } = replica;
     const { lastVersion, keys, sizeBytes } = replica.machine.counters;
     const isLarge = this.#isLarge(replica);
-    if (!(await this.#isEnabled(keys === 0 ? MERGE_VERSION : COLD_MERGE_VERSION))) return;
     const next = { start: meta.end, end: EMPTY, limit: 1 };
     const [route] = (await prophet.routes(next, clock.now() + PROBE_TIMEOUT_MS)).routes;
     if (route === undefined || !equalBytes(route.shard.start, meta.end)) return;
@@ -165,15 +159,6 @@ export class Merger {
     const [rest] = attempt.type === 'done' ? attempt.created : [];
     if (rest === undefined) return this.#idle.postpone(replica);
     await this.#probe(replica.meta, { tail: replica.shardId, rest, lastVersion });
-  }
-
-  /** Asks Prophet: it deletes shards only at a committed version, which stores learn earlier. */
-  async #isEnabled(version: number): Promise<boolean> {
-    if (this.#committedVersion >= version) return true;
-    const { clock, prophet } = this.#options;
-    const { clusterVersion } = await prophet.cluster({}, clock.now() + PROBE_TIMEOUT_MS);
-    this.#committedVersion = clusterVersion;
-    return clusterVersion >= version;
   }
 
   async #handOver(replica: KvReplica): Promise<void> {

@@ -2,7 +2,6 @@
 // scans one shard at a time. Writes continue, because they do not change the counters' error.
 
 import type { Timer } from '../../../../lib/kernel/clock.ts';
-import { MERGE_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { startLeaderJob } from '../../../core/store/leader-job.ts';
 import { addressOf } from '../../../core/store/shard-access.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
@@ -16,7 +15,6 @@ export interface RecounterOptions
   extends Pick<StoreContext, 'engine' | 'clock' | 'recordCorrupted' | 'failed'> {
   readonly shards: KvShards;
   readonly writes: WriteRequests;
-  readonly clusterVersion: () => number;
 }
 
 const CHECK_MS = 1000;
@@ -30,11 +28,11 @@ export class Recounter {
   }
 
   start(): Timer {
-    const { shards, clusterVersion } = this.#options;
+    const { shards } = this.#options;
     return startLeaderJob({
       ...this.#options,
       everyMs: CHECK_MS,
-      due: () => (clusterVersion() >= MERGE_VERSION ? shards.all().filter(needsRecount) : []),
+      due: () => shards.all().filter(needsRecount),
       run: (replica) => this.#recount(replica),
     });
   }

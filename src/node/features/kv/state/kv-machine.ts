@@ -277,8 +277,7 @@ export class KvMachine implements StateMachine {
     command: Exclude<ShardCommand, StampedCommand>,
     batch: ApplyBatch,
   ): CommandResult {
-    if (command.type === 'lock-range' || command.type === 'lock-ranges')
-      return this.#twoPhase.lockRanges(command);
+    if (command.type === 'lock-ranges') return this.#twoPhase.lockRanges(command);
     if ('transaction' in command) return this.#twoPhase.cleanUp(command, batch);
     if (isMaintenanceCommand(command)) return this.#maintain(command);
     if (isHistoryCommand(command)) {

@@ -40,7 +40,6 @@ import {
   encodeTransactionCommand,
   type LockingCommand,
   type PrepareCommand,
-  rangesOf,
 } from './transactions/transaction-commands.ts';
 
 /** A command that its session stamp makes exactly-once. */
@@ -87,8 +86,8 @@ export function entriesOf(command: ShardCommand): readonly BatchEntry[] {
 
 /** The keys or the ranges on which the command waits for the locks of others. */
 export function claimsOf(command: ShardCommand): readonly Claim[] {
-  if (command.type !== 'lock-range' && command.type !== 'lock-ranges') return entriesOf(command);
-  return rangesOf(command).map(({ start, end }) => ({ key: start, end }));
+  if (command.type !== 'lock-ranges') return entriesOf(command);
+  return command.ranges.map(({ start, end }) => ({ key: start, end }));
 }
 
 /** Undefined for a plain write, which is younger than all transactions until it first waits. */

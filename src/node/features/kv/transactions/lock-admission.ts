@@ -177,7 +177,7 @@ export class LockAdmission {
       (isBelow('count', TRANSACTIONS_MAX) ||
         machine.transactions.locksOf(command.transaction) !== undefined) &&
       (isBelow('bytes', TRANSACTION_BYTES_MAX) || bytes <= SMALL_BYTES) &&
-      (command.type === 'prepare' || isBelow('ranges', RANGE_LOCKS_MAX[command.type]))
+      (command.type === 'prepare' || isBelow('ranges', RANGE_LOCKS_MAX))
     );
   }
 

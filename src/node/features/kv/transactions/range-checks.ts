@@ -84,8 +84,6 @@ function lock(
     else if (result.type !== 'done') throw unexpected(result);
   };
   const keyed = parts.map((part) => ({ ...part, key: part.start }));
-  if (!context.locksRangesAtOnce())
-    return visitAll(keyed, (part) => send({ type: 'lock-range', transaction, ...part }, [part]));
   // All at once, so that a transaction does not fill a shard's table with a part of its locks.
   return visitAll(groupByShard(context, keyed), (group) =>
     send({ type: 'lock-ranges', transaction, ranges: group }, group),

@@ -22,8 +22,6 @@ export interface TransactionContext {
   /** The node's own session. */
   readonly session: WriteSession;
   readonly prepares: PrepareSession;
-  /** Whether the cluster version has the command `lock-ranges`. */
-  locksRangesAtOnce(): boolean;
   /** The key's shard if its route is cached. The route may be stale. */
   known(key: Uint8Array): ShardMeta | undefined;
   /** Delivers the command to the leader of its shard. */

@@ -1,5 +1,4 @@
-// The commands of the two-phase commit, which need cluster version 5. `two-phase-commit.ts` applies
-// them.
+// The commands of the two-phase commit. `two-phase-commit.ts` applies them.
 
 import {
   BATCH_WRITES_MAX,
@@ -68,32 +67,25 @@ export type CleanupCommand = {
   | { readonly type: 'forget' }
 );
 
-/** Locks the range from `key` to `end`, in any shard. It needs cluster version 13. */
-export interface LockRangeCommand {
-  readonly type: 'lock-range';
-  readonly generation: number;
-  readonly transaction: Transaction;
-  readonly key: Uint8Array;
-  readonly end: Uint8Array;
-}
-
-/** Locks all of the ranges or none, and replaces `lock-range` from cluster version 14 on. */
+/** Locks all of the ranges or none, in any shard. */
 export interface LockRangesCommand {
   readonly type: 'lock-ranges';
   readonly generation: number;
   readonly transaction: Transaction;
   readonly ranges: readonly KeyRange[];
+  /** Only decoded, from `lock-range`: a lower limit on the range locks of the shard. */
+  readonly locksMax?: number;
 }
 
 /** The most range locks of a transaction, in all shards. Its commit lists each as a check. */
 export const TRANSACTION_RANGE_LOCKS_MAX = 1024;
 
-export type LockingCommand = PrepareCommand | LockRangeCommand | LockRangesCommand;
+export type LockingCommand = PrepareCommand | LockRangesCommand;
 
 export type TransactionCommand = LockingCommand | CommitCommand | CleanupCommand;
 
 /** The position in this list is stored, so new entries go at the end. */
-const TYPES: readonly TransactionCommand['type'][] = [
+const TYPES = [
   'prepare',
   'commit',
   'abort',
@@ -101,7 +93,9 @@ const TYPES: readonly TransactionCommand['type'][] = [
   'forget',
   'lock-range',
   'lock-ranges',
-];
+] as const;
+/** `lock-range` remains in the logs of release 0.1.0, and must have the same result as there. */
+const OLD_RANGE_LOCKS_MAX = 256;
 const ROLE = { write: 0, check: 1, leasedPut: 2, increment: 3 } as const;
 const OVERHEAD_BYTES = 256;
 /** Far beyond any real counter, and low enough that incrementing it stays exact. */
@@ -109,7 +103,6 @@ const VERSION_MAX = Number.MAX_SAFE_INTEGER - 2 ** 40;
 
 /** The ranges that the command locks. */
 export function rangesOf(command: LockingCommand): readonly KeyRange[] {
-  if (command.type === 'lock-range') return [{ start: command.key, end: command.end }];
   return command.type === 'lock-ranges' ? command.ranges : [];
 }
 
@@ -125,7 +118,6 @@ export function encodeTransactionCommand(command: TransactionCommand): Uint8Arra
   }
   if (command.type === 'commit') writePrepared(writer.u64(command.versionFloor), command.prepared);
   if (command.type === 'resolve') writer.bytes(command.key).u64(command.version);
-  if (command.type === 'lock-range') writer.bytes(command.key).bytes(command.end);
   if (command.type === 'lock-ranges') writeRanges(writer, command.ranges);
   return writer.finish();
 }
@@ -140,21 +132,18 @@ export function decodeTransactionCommand(bytes: Uint8Array): TransactionCommand 
   return command;
 }
 
-function readCommand(reader: ByteReader, type: TransactionCommand['type']): TransactionCommand {
+function readCommand(reader: ByteReader, type: (typeof TYPES)[number]): TransactionCommand {
   const transaction = readTransaction(reader);
   if (type === 'abort' || type === 'forget') return { type, transaction, generation: reader.u64() };
   if (type === 'resolve') {
     const generation = reader.u64();
     return { type, transaction, generation, key: reader.bytes(), version: readVersion(reader) };
   }
-  if (type === 'lock-range')
-    return {
-      type,
-      transaction,
-      generation: reader.u64(),
-      key: reader.bytes(),
-      end: reader.bytes(),
-    };
+  if (type === 'lock-range') {
+    const generation = reader.u64();
+    const ranges = [{ start: reader.bytes(), end: reader.bytes() }];
+    return { type: 'lock-ranges', transaction, generation, ranges, locksMax: OLD_RANGE_LOCKS_MAX };
+  }
   if (type === 'lock-ranges')
     return { type, transaction, generation: reader.u64(), ranges: readRanges(reader) };
   const header = { transaction, ...readHeader(reader) };

@@ -39,10 +39,10 @@ export interface Lock extends AnyLock {
 export const TRANSACTIONS_MAX = 4096;
 export const TRANSACTION_BYTES_MAX = 16 * 1024 * 1024;
 /**
- * The most range locks in a shard, by command, because replicas below cluster version 14 have the
- * lower limit. With more, scans would compete until locks time out. The last command may exceed it.
+ * The most range locks in a shard. With more, scans would compete until locks time out. The last
+ * command may exceed it.
  */
-export const RANGE_LOCKS_MAX = { 'lock-range': 256, 'lock-ranges': 2048 } as const;
+export const RANGE_LOCKS_MAX = 2048;
 
 export class TransactionTable {
   readonly #locks: TransactionRecords<Locks>;

@@ -4,7 +4,8 @@ import type { BatchEntry } from '../../../../../lib/api/kv/kv-types.ts';
 import { type KeyRange, utf8 } from '../../../../../lib/kernel/bytes.ts';
 import { SESSIONS_MAX } from '../../../machine/session-records.ts';
 import { contentOf, MachineRig, putOf, stampOf } from '../../testing/machine-harness.ts';
-import { transactionIdOf } from './transaction.ts';
+import { commandWriter, KIND } from '../commands.ts';
+import { transactionIdOf, writeTransaction } from './transaction.ts';
 import { TRANSACTIONS_MAX } from './transaction-table.ts';
 
 const put = (key: string): BatchEntry => ({ type: 'put', key: utf8(key), value: utf8('new') });
@@ -36,8 +37,12 @@ function transactionOf(number: number) {
       prepared: [{ ...other, existed: false, version: 0 }],
     },
     lock: (...ranges: readonly KeyRange[]) => ({ type: 'lock-ranges', ...step, ranges }) as const,
-    lockOne: ({ start, end }: KeyRange) =>
-      ({ type: 'lock-range', ...step, key: start, end }) as const,
+    /** `lock-range`, which only release 0.1.0 wrote. */
+    lockOne: ({ start, end }: KeyRange) => {
+      const writer = commandWriter(KIND.transaction).u8(5);
+      writeTransaction(writer, step.transaction);
+      return writer.u64(step.generation).bytes(start).bytes(end).finish();
+    },
     abort: { type: 'abort', ...step } as const,
     forget: { type: 'forget', ...step } as const,
     resolve: (version: number) => ({ type: 'resolve', ...step, key: utf8('x'), version }) as const,
@@ -141,7 +146,7 @@ test('ranges are locked together or not at all, also if they overlap', async () 
   assert.equal(lockedKeys(), 'agh');
 });
 
-test('the command of cluster version 13 keeps its limit of 256 range locks', async () => {
+test('the command of release 0.1.0 keeps its limit of 256 range locks', async () => {
   const rig = new MachineRig();
   const ranges = Array.from({ length: 256 }, (_, at) => range(`b${at}/`, `b${at}0`));
   const last = range('c', 'd');

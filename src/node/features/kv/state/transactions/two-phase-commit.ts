@@ -20,13 +20,11 @@ import { type CommandResult, encodeResult } from '../results.ts';
 import { claimsOf, entriesOf, type StampedCommand } from '../shard-command.ts';
 import { isApplicable, resultOfKey, type ShardValues } from '../shard-values.ts';
 import { NOT_COMMITTED, stampOf, type Transaction } from './transaction.ts';
-import {
-  type CleanupCommand,
-  type CommitCommand,
-  type LockRangeCommand,
-  type LockRangesCommand,
-  type PrepareCommand,
-  rangesOf,
+import type {
+  CleanupCommand,
+  CommitCommand,
+  LockRangesCommand,
+  PrepareCommand,
 } from './transaction-commands.ts';
 import { RANGE_LOCKS_MAX, type TransactionTable } from './transaction-table.ts';
 
@@ -70,14 +68,13 @@ export class TwoPhaseCommit {
   }
 
   /** A range lock needs no session: a late duplicate changes no key, and its lock times out. */
-  lockRanges(command: LockRangeCommand | LockRangesCommand): CommandResult {
+  lockRanges(command: LockRangesCommand): CommandResult {
     const { values, table, range: shard } = this.#options;
-    const { type, transaction } = command;
-    const ranges = rangesOf(command);
+    const { transaction, ranges, locksMax = RANGE_LOCKS_MAX } = command;
     const own = nativeRange(shard());
     if (!ranges.every((range) => rangeCovers(own, range))) return { type: 'keys-apart' };
     if (table.conflictsOf(claimsOf(command), transaction) !== undefined) return { type: 'locked' };
-    if (table.lockUsage.ranges >= RANGE_LOCKS_MAX[type] || table.isFull('locks'))
+    if (table.lockUsage.ranges >= locksMax || table.isFull('locks'))
       return { type: 'transactions-full' };
     table.lock({ transaction, writes: [], ranges });
     values.nextVersion();
