@@ -1,11 +1,6 @@
 // One run of a cluster of real nodes. The tests, the command line and the seed search share it, so
 // that a seed means the same run everywhere.
 
-import {
-  CONSISTENT_READ_VERSION,
-  KEYSPACE_VERSION,
-  RESTORE_VERSION,
-} from '../../src/lib/kernel/cluster/cluster-version.ts';
 import { between, chance, type Random, SeededRandom } from '../../src/lib/kernel/random.ts';
 import { AccessAdministrator } from './auth/access-administrator.ts';
 import { foreignPeer } from './auth/foreign-peer.ts';
@@ -143,14 +138,9 @@ export const EVERY_RUN = {
   inspect: inspectDisks({ maxReplicas: MAX_REPLICAS }),
 };
 
-/** Decides which disks may be lost, depending on whether the run also drains or restores. */
-export function lossesOf(
-  settings: Pick<ClusterSettings, 'drains' | 'awaitsRestore'>,
-  versionNeeded = 0,
-): MayLose {
-  const { drains, awaitsRestore = false } = settings;
-  const clusterVersionMin = awaitsRestore ? RESTORE_VERSION : versionNeeded;
-  return maySpareDisk({ prophets: PROPHETS, maxReplicas: MAX_REPLICAS, drains, clusterVersionMin });
+/** Decides which disks may be lost, depending on whether the run also drains. */
+export function lossesOf({ drains }: Pick<ClusterSettings, 'drains'>): MayLose {
+  return maySpareDisk({ prophets: PROPHETS, maxReplicas: MAX_REPLICAS, drains });
 }
 
 /** Decides which records may be corrupted. */
@@ -205,12 +195,7 @@ async function runDrawn(
   const mayHibernate = settings.hashCheckIntervalMs === 0;
   const watches = run.watches && { ...run.watches, keys, mayHibernate };
   const { keyspaces, reads, headStartMs = 0 } = run;
-  const isSupported = settings.releases !== 'reverted';
-  const counters = run.counters === true ? { firstKey: usedKeys(run), isSupported } : undefined;
-  const versionNeeded = Math.max(
-    keyspaces === undefined ? 0 : KEYSPACE_VERSION,
-    reads?.hasOldRelease === false ? CONSISTENT_READ_VERSION : 0,
-  );
+  const counters = run.counters === true ? { firstKey: usedKeys(run) } : undefined;
   const deployment = founders === undefined ? undefined : deploymentOf(nodes, founders);
   return simulate({
     ...EVERY_RUN,
@@ -226,13 +211,13 @@ async function runDrawn(
     hasLaterKeys: watches !== undefined || counters !== undefined || reads !== undefined,
     load,
     programs,
-    mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings, versionNeeded) : undefined,
+    mayLose: drawn.nodes.length > MAX_REPLICAS ? lossesOf(settings) : undefined,
     // Corruption that is never read persists, so inject it only if consistency checks run.
     mayDamage: settings.hashCheckIntervalMs > 0 ? DAMAGE : undefined,
     ...(deployment && {
       deployment,
       prophets: deployment.candidates,
-      mayLose: maySpareMember(MAX_REPLICAS, versionNeeded),
+      mayLose: maySpareMember(MAX_REPLICAS),
       mayDamage: maySpareProphetRecords,
     }),
     plan: (plan) => {
@@ -324,8 +309,6 @@ function withWatches(run: DrawnRun, random: Random): DrawnRun {
 
 /** Few clients, because only a shard without recent writes merges. */
 function withMerges(run: DrawnRun, random: Random): DrawnRun {
-  // Such a cluster never reaches the version of merges.
-  if (run.settings.releases === 'reverted') return run;
   const keys = Math.max(run.keys, MERGES_KEYS_MIN);
   const splitsAmongKeys = usedKeys({ ...run, keys });
   const limits = { ...run.watches?.limits, historyMs: between(random, 1_000, 2_000) };
@@ -358,10 +341,8 @@ function withCounters(run: DrawnRun): DrawnRun {
 
 /** The keys follow all others, and an administrator splits shards between them. */
 function withReads(run: DrawnRun): DrawnRun {
-  // Such a cluster never reaches the version of consistent reads.
-  if (run.settings.releases === 'reverted') return run;
   const first = usedKeys(run) + (run.counters === true ? COUNTER_PREFIXES : 0);
-  const reads = { keys: readKeysFrom(first), hasOldRelease: run.settings.releases === 'upgraded' };
+  const reads = { keys: readKeysFrom(first) };
   const errands = { pauseMsMax: 500, ...run.errands, splitsAmongKeys: first + reads.keys.length };
   return { ...run, reads, errands, clients: Math.min(run.clients, READS_CLIENTS) };
 }
@@ -370,7 +351,7 @@ function usedKeys({ keys, watches }: DrawnRun): number {
   return keys + (watches === undefined ? 0 : EXTRA_KEYS);
 }
 
-/** Keyspaces need the current cluster version. The native workload has fewer clients. */
+/** The checks of keyspaces expect the current cluster version. The native workload has fewer clients. */
 function withKeyspaces(run: DrawnRun, random: Random): DrawnRun {
   const keyspaces = {
     fromMs: between(random, 0, KEYSPACES_HEAD_START_MS),
@@ -390,9 +371,8 @@ function withLightNativeLoad(run: DrawnRun): DrawnRun {
   return { ...run, load, faultsMs, keys: 1, programs: false };
 }
 
-/** A restore needs the current cluster version. */
 function withRestore(run: DrawnRun): DrawnRun {
-  const settings = { ...run.settings, awaitsRestore: true, releases: USUAL_SETTINGS.releases };
+  const settings = { ...run.settings, awaitsRestore: true };
   const load = { keys: BACKUP_KEYS, clients: RESTORE_CLIENTS, faultsMs: RESTORE_FAULTS_MS };
   return { ...run, ...load, settings, founders: undefined };
 }

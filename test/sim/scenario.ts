@@ -123,10 +123,10 @@ export async function simulateScene(scene: Scene): Promise<SimulationReport> {
   const mayHibernate = (scene.hashCheckIntervalMs ?? 0) === 0;
   const watches = scene.watches && { ...scene.watches, keys, mayHibernate };
   const firstKey = keys + (watches === undefined ? 0 : EXTRA_KEYS);
-  const counters = scene.counters === true ? { firstKey, isSupported: true } : undefined;
+  const counters = scene.counters === true ? { firstKey } : undefined;
   return simulate({
     ...EVERY_RUN,
-    mayLose: lossesOf({ drains, awaitsRestore: scene.restores ?? false }),
+    mayLose: lossesOf({ drains }),
     mayDamage: DAMAGE,
     errands: { transfers: false, ...scene.errands, drains },
     seed,

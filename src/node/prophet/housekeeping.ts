@@ -4,7 +4,6 @@
 // proposal needs no retry logic.
 
 import type { Clock } from '../../lib/kernel/clock.ts';
-import { MERGE_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import type { Observer } from '../../lib/kernel/observer.ts';
 import type { Leadership } from './leadership.ts';
@@ -113,10 +112,7 @@ export class Housekeeping {
     const now = this.#options.clock.now();
     if (now - this.#shardsWrittenAt < LIMITS.shardFlushMs) return;
     const shards = leadership.unwrittenShards();
-    // Below this cluster version no shard merges, so one that looks merged was misreported.
-    const canDelete = this.#options.machine.state.clusterVersion >= MERGE_VERSION;
-    const merged = canDelete ? [...leadership.heartbeats.mergedIds] : [];
-    const shardIds = merged.slice(0, LIMITS.shardsPerProposal);
+    const shardIds = [...leadership.heartbeats.mergedIds].slice(0, LIMITS.shardsPerProposal);
     if (shards.length + shardIds.length === 0) return;
     this.#shardsWrittenAt = now;
     if (shards.length > 0) this.#propose({ type: 'put-shards', shards });

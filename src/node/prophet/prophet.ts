@@ -7,16 +7,10 @@
 // epoch has changed.
 
 import { withoutCutoffs } from '../../lib/auth/certificate-cutoffs.ts';
-import { versionOfChange } from '../../lib/auth/change-version.ts';
 import { checkChange } from '../../lib/auth/policy-limits.ts';
 import { type Clock, every, type Timer } from '../../lib/kernel/clock.ts';
 import { descendsFrom } from '../../lib/kernel/cluster/cluster-lineage.ts';
-import {
-  AUTH_VERSION,
-  CATALOG_VERSION,
-  CUTOFF_VERSION,
-  reportedVersion,
-} from '../../lib/kernel/cluster/cluster-version.ts';
+import { CUTOFF_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { resolveMembers } from '../../lib/kernel/cluster/membership.ts';
 import { hasCode, invalid, MatrixError } from '../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../lib/kernel/ids.ts';
@@ -29,7 +23,6 @@ import { Housekeeping } from './housekeeping.ts';
 import { instanceIdOf } from './instance-id.ts';
 import { Leadership } from './leadership.ts';
 import type { LocalMember, MemberGroup } from './members/local-member.ts';
-import { rejected } from './members/member-changes.ts';
 import { countMissingReplicas } from './missing-replicas.ts';
 import { LIMITS, type ProphetConfig } from './prophet-config.ts';
 import type * as protocol from './protocol.ts';
@@ -160,7 +153,7 @@ export class Prophet {
     if (!leadership.takeHeartbeat(request, this.#options.clock.now())) {
       throw mismatch(`Store ${storeId} is in use by a newer process`);
     }
-    leadership.members.upgrade.noteStore(storeId, reportedVersion(request.supportedVersion));
+    leadership.members.upgrade.noteStore(storeId, request.supportedVersion ?? 0);
     // Send the store list only if it changed, or traffic would be quadratic in the stores.
     const { storesRevision } = machine;
     const hasList =
@@ -347,7 +340,7 @@ export class Prophet {
     deadline: number,
   ): Promise<protocol.PreparePolicyChangeResponse> {
     const { clock, machine } = this.#options;
-    await this.#requireVersion(AUTH_VERSION, deadline);
+    await this.#leadAtNewestVersion(deadline);
     return { revision: machine.state.policy.revision, wallMs: Math.floor(clock.wallNow()) };
   }
 
@@ -358,7 +351,7 @@ export class Prophet {
     const { machine, local } = this.#options;
     // Keeps an oversized change out of the log.
     checkChange(request.change);
-    await this.#requireVersion(versionOfChange(request.change), deadline);
+    await this.#leadUpToDate(deadline);
     // A member of an older release could not read cutoffs in the log.
     const isEarly = machine.state.clusterVersion < CUTOFF_VERSION;
     const change =
@@ -380,6 +373,7 @@ export class Prophet {
     request: protocol.PlaceKeyspaceRequest,
     deadline: number,
   ): Promise<protocol.PlaceKeyspaceResponse> {
+    await this.#leadAtNewestVersion(deadline);
     return (await this.#catalog(deadline)).place(request, deadline);
   }
 
@@ -408,21 +402,16 @@ export class Prophet {
 
   /** Waits for a barrier, so that a deposed leader cannot confirm a keyspace that was given up. */
   async #catalog(deadline: number): Promise<CatalogLeader> {
-    if (this.#options.machine.state.clusterVersion < CATALOG_VERSION)
-      await this.#requireVersion(CATALOG_VERSION, deadline);
     return (await this.#leadUpToDate(deadline)).catalog;
   }
 
-  /** Raises the version if every node supports it, and otherwise names those that do not. */
-  async #requireVersion(version: number, deadline: number): Promise<void> {
-    const { machine, local } = this.#options;
-    const { members } = await this.#leadUpToDate(deadline);
-    if (machine.state.clusterVersion >= version) return;
-    if (local.versions().supportedVersion < version) {
-      const reason = `${local.name} runs an older release`;
-      throw rejected(`Cluster version ${version} is not available yet: ${reason}`);
-    }
-    await members.upgrade.raise(deadline);
+  /**
+   * Raises the version if every node supports it. Otherwise the first users and keyspaces of a new
+   * cluster could come before the next tick, and get the rules of the oldest version.
+   */
+  async #leadAtNewestVersion(deadline: number): Promise<void> {
+    const { upgrade } = (await this.#leadUpToDate(deadline)).members;
+    if (upgrade.isDue) await upgrade.raise(deadline);
   }
 
   readonly #propose = async (command: Command, deadline: number): Promise<number> =>

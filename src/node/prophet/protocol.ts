@@ -108,7 +108,7 @@ export interface StoreHeartbeatRequest {
   readonly reports: readonly ShardReport[];
   /** True when `reports` holds every shard led by this store. */
   readonly isComplete: boolean;
-  /** The highest cluster version that the node supports. Defaults to the first version. */
+  /** The highest cluster version that the node supports. */
   readonly supportedVersion?: number;
   /** Both are copied from the last response, and identify the caller's list of stores. */
   readonly prophetTerm?: Term;

@@ -4,7 +4,7 @@
 
 import { AccessControl } from '../../lib/auth/access-control.ts';
 import {
-  FIRST_CLUSTER_VERSION,
+  OLDEST_CLUSTER_VERSION,
   SUPPORTED_CLUSTER_VERSION,
 } from '../../lib/kernel/cluster/cluster-version.ts';
 import type { ClusterFacts } from '../../lib/kernel/cluster/membership.ts';
@@ -133,7 +133,6 @@ export class CoreNode {
       config,
       kindOf: withProphet(kindOf, machine),
       addressBook,
-      clusterVersion: () => identity.reportedVersion,
       listener: {
         onShardChanged: (shardId) => this.data.link.onShardChanged(shardId),
         onLeader: (route) => this.router.learnLeader(route),
@@ -195,10 +194,7 @@ export class CoreNode {
       hasAuth: config.auth !== undefined,
       record: () => identity.reportedProtection,
       knowsCluster: () =>
-        isPlain ||
-        identity.reportedVersion > FIRST_CLUSTER_VERSION ||
-        identity.storeId !== NO_ID ||
-        store.replica(PROPHET_SHARD) !== undefined,
+        isPlain || this.#knowsCluster() || store.replica(PROPHET_SHARD) !== undefined,
     });
     const { lockout } = this.protection;
     this.access = new AccessControl({ ...ports, policy: this.policyCache, lockout });
@@ -243,6 +239,7 @@ export class CoreNode {
     this.health.opened();
     const member = this.prophetRole?.run({
       prophet: this.cluster.prophet,
+      knowsCluster: () => this.#knowsCluster(),
       isStopped: () => this.#isStopped,
       onAdmitted: () => this.#beginStore(),
       onState: (state) => this.health.member(state),
@@ -306,6 +303,13 @@ export class CoreNode {
     const stored = this.identity.learn(facts);
     this.protection.update();
     return stored;
+  }
+
+  /** Only a running Prophet raises the cluster version or assigns a store id. */
+  #knowsCluster(): boolean {
+    const { reportedVersion, storeId } = this.identity;
+    const isRaised = reportedVersion > OLDEST_CLUSTER_VERSION;
+    return isRaised || storeId !== NO_ID || this.#ports.transport.hasMetStore();
   }
 
   #versions(): VersionReport {

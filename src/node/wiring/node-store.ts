@@ -1,10 +1,6 @@
 // A node's store, connected to the network and to the monitor of its free disk space.
 
 import { sleep } from '../../lib/kernel/clock.ts';
-import {
-  FOLLOWER_READ_VERSION,
-  STORE_ROUND_VERSION,
-} from '../../lib/kernel/cluster/cluster-version.ts';
 import { DEFAULT_DISK_THRESHOLDS, type DiskLevel } from '../../lib/kernel/cluster/disk-level.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { PROPHET_SHARD, type StoreId } from '../../lib/kernel/ids.ts';
@@ -28,7 +24,6 @@ export interface NodeStoreOptions {
   readonly kindOf: KindOf;
   readonly addressBook: AddressBook;
   readonly listener: StoreListener;
-  readonly clusterVersion: () => number;
   readonly onDiskLevel: () => void;
 }
 
@@ -88,14 +83,12 @@ export class NodeStore {
         await ports.transport.sendSnapshot(address, { toStoreId: replica.storeId, ...snapshot });
       },
       termPeers: {
-        isSupported: () => options.clusterVersion() >= STORE_ROUND_VERSION,
         confirm: async (storeId, value, deadline) => {
           const { response } = await this.#call(storeId, { case: 'confirmTerms', value }, deadline);
           return response.case === 'confirmTerms' ? response.value.confirmed : [];
         },
       },
       readIndexPeers: {
-        isSupported: () => options.clusterVersion() >= FOLLOWER_READ_VERSION,
         ask: async (storeId, value, deadline) => {
           const { response } = await this.#call(storeId, { case: 'readIndex', value }, deadline);
           return response.case === 'readIndex' ? response.value.indexes : [];
@@ -130,7 +123,6 @@ export class NodeStore {
       memoryBytes: this.store.memory.neededBytes,
       memoryAllowanceBytes: this.#options.config.indexMemoryBytes ?? 0,
     };
-    // To Prophet, 0 means that the node runs an older release.
     const delayMs = Math.max(1, Math.round(this.store.delay.delayMs));
     return { ...space, diskLevel: level, delayMs, ...snapshots, ...memory };
   }

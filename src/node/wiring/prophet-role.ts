@@ -71,7 +71,10 @@ export class ProphetRole {
 
   /** Runs until the node stops. Rejects when this data directory must not be used any more. */
   run(
-    node: Pick<ProphetMemberOptions, 'prophet' | 'isStopped' | 'onAdmitted' | 'onState'>,
+    node: Pick<
+      ProphetMemberOptions,
+      'prophet' | 'knowsCluster' | 'isStopped' | 'onAdmitted' | 'onState'
+    >,
   ): Promise<void> {
     const { config, machine } = this.#options;
     this.service.start();

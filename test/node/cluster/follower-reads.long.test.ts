@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { FOLLOWER_READ_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { KV } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
 import { KeyspaceRouter } from '../../../src/node/features/etcd/client/keyspace-router.ts';
@@ -150,13 +149,6 @@ test('with five voters, a follower and its leader are no quorum', async () => {
   assert.deepEqual(sent, ['index of 1']);
   cluster.isCut = ({ from, to }) => pair.includes(from) !== pair.includes(to);
   await assert.rejects(cluster.read(follower, 'a'), { code: 'TIMEOUT' });
-});
-
-test('below its cluster version, a follower forwards', async () => {
-  const { cluster, call, sent, get } = await start({ supportedVersion: FOLLOWER_READ_VERSION - 1 });
-  await cluster.settle(get('a'));
-  await call(range, A, FOLLOWER);
-  assert.deepEqual(sent, ['forwarded', 'forwarded']);
 });
 
 test('a serializable range is stale only without a leader', async () => {

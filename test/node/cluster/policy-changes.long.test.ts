@@ -11,15 +11,11 @@ import {
 } from '../../../src/lib/auth/testing/sample-policy.ts';
 import { hashToken } from '../../../src/lib/auth/token-secret.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
-import {
-  KEYSPACE_VERSION,
-  MERGE_VERSION,
-} from '../../../src/lib/kernel/cluster/cluster-version.ts';
+import { OLDEST_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
 import type { PeerRequestInit } from '../../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import { decodeApplyState } from '../../../src/node/core/shard/shard-records.ts';
 import { applyStateKey } from '../../../src/node/core/storage/keys.ts';
-import { toChangeRequest } from '../../../src/node/prophet/client/policy-codec.ts';
 import { USER_RECORD } from '../../../src/node/prophet/state/policy-records.ts';
 import type { TestMember } from './node-cluster.ts';
 import { PolicyCluster } from './policy-cluster.ts';
@@ -169,79 +165,14 @@ test("a snapshot of Prophet's group carries the policy, including deletions", as
   assert.deepEqual([has('u0'), has('deleted')], [true, false]);
 });
 
-test('a change waits for the upgrade of the last node, and names the nodes that block it', async () => {
-  const cluster = await PolicyCluster.start({ older: ['n1', 'n2', 'n3', 'n4'] });
-  const upgrade = async (name: string): Promise<void> => {
-    cluster.interference.older = cluster.interference.older.filter((other) => other !== name);
-    await cluster.nodes.restart(name);
-    await cluster.nodes.run(4000);
-  };
-  // A leader of the newer release names the version that it tries to reach.
-  const blockedBy = (...names: readonly string[]) => ({
-    code: 'PRECONDITION_FAILED',
-    text: new RegExp(
-      `^Cluster version [34] is not available yet: ${names.map((name) => `${name} runs an older release`).join(', ')}$`,
-    ),
-  });
-  await upgrade('n4');
-  await assert.rejects(cluster.change('n4', addUser('app')), blockedBy('n1', 'n2', 'n3'));
-  assert.deepEqual([cluster.problemOf('n4'), await cluster.read('n4')], [undefined, EMPTY_POLICY]);
-  const { revision, nodes } = await cluster.status('n4');
-  assert.deepEqual(
-    [revision, ...nodes.map(({ authEnabled, tlsMode }) => `${authEnabled} ${tlsMode}`)],
-    [0, 'false unknown', 'false unknown', 'false unknown', 'true require'],
-  );
-  await upgrade('n1');
-  await upgrade('n2');
-  await assert.rejects(cluster.change('n4', addUser('app')), blockedBy('n3'));
-  assert.equal((await cluster.nodes.view('n4')).clusterVersion, 2);
-  await upgrade('n3');
-  assert.deepEqual(await cluster.change('n4', addUser('app')), { revision: 1, pendingNodes: [] });
-  cluster.interference.older = ['n4'];
-  await assert.rejects(
-    cluster.nodes.restart('n4'),
-    /The cluster has version \d+, but this release/,
-  );
-});
-
 test('a change does not raise the cluster version past a store that is down', async () => {
-  const cluster = await PolicyCluster.start({ older: ['n4'] });
+  const configOf = (name: string) =>
+    name === 'n4' ? { supportedVersion: OLDEST_CLUSTER_VERSION } : {};
+  const cluster = await PolicyCluster.start({ configOf });
   cluster.nodes.kill('n4');
   await cluster.nodes.run(5000);
-  await assert.rejects(cluster.change('n1', addUser('app')), {
-    code: 'PRECONDITION_FAILED',
-    message: /n4 has not reported its version/,
-  });
-});
-
-test('a keyspace permission is rejected until every node supports it', async () => {
-  let supportedVersion = MERGE_VERSION;
-  const cluster = await PolicyCluster.start({ configOf: () => ({ supportedVersion }) });
-  const upgrade = async (...names: readonly string[]): Promise<void> => {
-    supportedVersion = KEYSPACE_VERSION;
-    for (const name of names) await cluster.nodes.restart(name);
-    await cluster.nodes.run(8000);
-  };
-  const role = { name: 'a', permissions: [{ type: 'keyspace', name: 'a' }] } as const;
-  const grant = { type: 'grant-permissions', role } as const;
-  const merge = { type: 'merge', roles: [role], users: [], tokens: [] } as const;
-  await cluster.change('n4', addUser('app'));
-  await upgrade('n1', 'n2', 'n3');
-  for (const change of [grant, merge]) {
-    await assert.rejects(cluster.change('n1', change), {
-      code: 'PRECONDITION_FAILED',
-      text: /^A keyspace permission needs cluster version 8, .*: n4 runs an older release$/,
-    });
-  }
-  // Prophet does not rely on the check of the node that sends the change.
-  const request = { changeId: new Uint8Array(16), baseRevision: 1, wallMs: 0, change: grant };
-  cluster.interference.request = (sent) =>
-    sent.request?.case === 'changePolicy'
-      ? { ...sent, request: { case: 'changePolicy', value: toChangeRequest(request) } }
-      : sent;
-  await assert.rejects(cluster.change('n4', addUser('bob')), /version 8 is not available yet/);
-  cluster.interference.request = (sent) => sent;
-  await upgrade('n4');
-  await cluster.change('n4', grant);
-  assert.deepEqual((await cluster.read('n1')).roles, [role]);
+  await cluster.change('n1', addUser('app'));
+  const { clusterVersion, clusterVersionBlockedBy } = await cluster.nodes.view('n1');
+  assert.equal(clusterVersion, OLDEST_CLUSTER_VERSION);
+  assert.equal(clusterVersionBlockedBy, 'n4 has not reported its version');
 });

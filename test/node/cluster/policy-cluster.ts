@@ -8,7 +8,6 @@ import type {
   PolicyContext,
   PolicyService,
 } from '../../../src/lib/auth/policy-service.ts';
-import { MEMBERSHIP_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type {
   PeerRequestInit,
   PeerResponseInit,
@@ -20,18 +19,14 @@ import { NodeCluster } from './node-cluster.ts';
 
 export const MAX_AGE_MS = 12_000;
 const TIMEOUT_MS = 10_000;
-const POLICY_CALLS = ['readPolicy', 'preparePolicyChange', 'changePolicy', 'authStatus'];
 
 export interface Interference {
-  /** The nodes that run an older release, as of their next start. */
-  older: readonly string[];
   /** Returns the request that is sent instead, or undefined to lose it. */
   request: (request: PeerRequestInit, from: string) => PeerRequestInit | undefined;
   response: (response: PeerResponseInit) => PeerResponseInit | undefined;
 }
 
 export interface PolicyClusterOptions {
-  readonly older?: readonly string[];
   readonly configOf?: (name: string) => Partial<NodeConfig>;
 }
 
@@ -45,14 +40,12 @@ export class PolicyCluster {
     this.interference = interference;
   }
 
-  static async start({ older = [], configOf }: PolicyClusterOptions = {}): Promise<PolicyCluster> {
-    const interference: Interference = { older, request: (same) => same, response: (same) => same };
+  static async start({ configOf }: PolicyClusterOptions = {}): Promise<PolicyCluster> {
+    const interference: Interference = { request: (same) => same, response: (same) => same };
     const nodes = await NodeCluster.start(4, {
       wireOf: (wire, name) => interferingWire(wire, { name, interference }),
       configOf: (name) =>
-        interference.older.includes(name)
-          ? { supportedVersion: MEMBERSHIP_VERSION }
-          : (configOf?.(name) ?? { auth: { maxAgeMs: MAX_AGE_MS }, tlsMode: 'require' }),
+        configOf?.(name) ?? { auth: { maxAgeMs: MAX_AGE_MS }, tlsMode: 'require' },
     });
     await nodes.run(2000);
     return new PolicyCluster(nodes, interference);
@@ -101,7 +94,7 @@ function interferingWire(
   wire: Wire,
   { name, interference }: { readonly name: string; readonly interference: Interference },
 ): Wire {
-  const sending = tappedWire(wire, {
+  return tappedWire(wire, {
     request: (frame) => ({
       ...frame,
       calls: frame.calls?.flatMap((call) => {
@@ -117,29 +110,4 @@ function interferingWire(
       }),
     }),
   });
-  return interference.older.includes(name) ? withoutPolicyCalls(sending) : sending;
-}
-
-/** An older release skips the unknown field, and so receives a request without a case. */
-function withoutPolicyCalls(wire: Wire): Wire {
-  return {
-    ...wire,
-    listen: (address, acceptor) =>
-      wire.listen(address, {
-        ...acceptor,
-        onExchange: (link) => {
-          const events = acceptor.onExchange(link);
-          const onFrame = events.onFrame.bind(events);
-          events.onFrame = (frame) => {
-            for (const { request } of frame.calls) {
-              if (request === undefined) continue;
-              if (POLICY_CALLS.includes(request.request.case ?? ''))
-                request.request = { case: undefined };
-            }
-            onFrame(frame);
-          };
-          return events;
-        },
-      }),
-  };
 }

@@ -29,7 +29,7 @@ test('a node that responds but cannot load the change is pending', async () => {
   assert.deepEqual((await cluster.change('n1', { ...ADD_USER, user })).pendingNodes, ['n4']);
 });
 
-test('a node that rejects a call is pending, unless it runs an older release', async () => {
+test('a node that rejects a call is pending', async () => {
   const cluster = await PolicyCluster.start();
   const rejection = { case: 'error', value: { code: 'UNSUPPORTED' } } as const;
   cluster.interference.response = ({ response }) => {

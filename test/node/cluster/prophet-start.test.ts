@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { OLDEST_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { NO_FACTS } from '../../../src/lib/kernel/cluster/membership.ts';
 import { DiskFaultError } from '../../../src/lib/kernel/cluster/node-exit-codes.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
@@ -62,6 +63,7 @@ class Start {
         start: { incarnation: 1, earlier: [] },
         facts: NO_FACTS,
       },
+      knowsCluster: () => false,
       isStopped: () => false,
     };
   }
@@ -113,9 +115,11 @@ test('founders that lose their disks form no second cluster while a survivor is 
   const cases = [
     { lost: ['n1', 'n2'], down: ['n3', 'n4'] },
     { lost: ['n1', 'n2', 'n3'], down: [] },
+    // No version shows that this cluster exists.
+    { lost: ['n1', 'n2', 'n3'], down: [], config: { supportedVersion: OLDEST_CLUSTER_VERSION } },
   ];
-  for (const { lost, down } of cases) {
-    const cluster = await NodeCluster.start(4);
+  for (const { lost, down, config = {} } of cases) {
+    const cluster = await NodeCluster.start(4, { configOf: () => config });
     await cluster.run(3000);
     for (const name of [...lost, ...down]) cluster.kill(name);
     for (const name of lost) {

@@ -171,14 +171,3 @@ test('full disks reject loads, and the restore resumes once there is space', asy
   await cluster.load(entriesOf('a'));
   assert.equal(await cluster.count(), 1);
 });
-
-test('begin names the node that blocks the cluster version, and waits for its upgrade', async () => {
-  let older = 'n4';
-  const configOf = (name: string) => (name === older ? { supportedVersion: 3 } : {});
-  const cluster = await RestoreCluster.start(4, { configOf });
-  const blocked = { code: 'PRECONDITION_FAILED', text: /version 4.*n4 runs an older release/ };
-  await assert.rejects(cluster.begin(), blocked);
-  older = '';
-  await cluster.nodes.restart('n4');
-  await cluster.begin();
-});

@@ -22,8 +22,6 @@ interface Interference {
   heldPhase: Phase;
   /** Each function sends one call that was held back. */
   readonly held: (() => void)[];
-  /** Calls to this node arrive as an older release decodes them: without a case. */
-  older: string | undefined;
 }
 
 const TIMEOUT_MS = 30_000;
@@ -42,7 +40,7 @@ export class SnapshotCluster {
     keys: readonly string[],
     options: NodeClusterOptions & { readonly nodes?: number } = {},
   ): Promise<SnapshotCluster> {
-    const interference: Interference = { heldPhase: undefined, held: [], older: undefined };
+    const interference: Interference = { heldPhase: undefined, held: [] };
     const wireOf = (wire: Wire): Wire => interferingWire(wire, interference);
     const nodes = await NodeCluster.start(options.nodes ?? 3, { ...options, wireOf });
     const cluster = new SnapshotCluster(nodes, interference);
@@ -174,10 +172,9 @@ export class SnapshotCluster {
 }
 
 function interferingWire(wire: Wire, interference: Interference): Wire {
-  return interceptingWire(wire, (call, { address, send }) => {
+  return interceptingWire(wire, (call, { send }) => {
     const request = call.request?.request;
     if (request?.case !== 'backup') return [call];
-    if (address === interference.older) return [{ ...call, request: {} }];
     if (request.value.call?.case !== interference.heldPhase) return [call];
     interference.held.push(() => send(call));
     return [];

@@ -121,14 +121,6 @@ test('renew() frees the finished shards, and read() rejects a key of another sha
   await cluster.release(snapshot);
 });
 
-test('a node of an older release is named as the reason, and no write pauses', async () => {
-  await reset();
-  cluster.interference.older = 'n3';
-  await assert.rejects(cluster.create(), { code: 'PRECONDITION_FAILED', text: /older release/ });
-  cluster.interference.older = undefined;
-  assert.ok((await cluster.millisecondsOf(cluster.put('a', '1'))) < 50);
-});
-
 test('a cancelled attempt resumes the writes at once', async () => {
   await reset();
   const { node, context } = cluster.at('n1');

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { STORE_ROUND_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
 import { startFeatures } from './feature-cluster.ts';
 
@@ -81,9 +80,4 @@ test('without a quorum, a read fails by its deadline', async () => {
   const deadline = clock.now() + 20;
   await assert.rejects(cluster.settle(node.kv.get(utf8('a'), { deadline })), { code: 'TIMEOUT' });
   assert.ok(clock.now() <= deadline + 50);
-});
-
-test('below its cluster version, each shard confirms its reads with Raft', async () => {
-  const { read } = await start({ supportedVersion: STORE_ROUND_VERSION - 1 });
-  assert.deepEqual(new Set((await read()).sent), new Set(['raft']));
 });

@@ -11,7 +11,6 @@ import { hashToken } from '../../../src/lib/auth/token-secret.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
-import { AUTH_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { between } from '../../../src/lib/kernel/random.ts';
 import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';
@@ -56,7 +55,6 @@ export class AccessAdministrator implements Actor {
   }
 
   async #run(): Promise<void> {
-    await this.#untilVersionIsRaised();
     for (let number = 1; !this.#isLeaving; number += 1) await this.#serve(`user-${number}`);
     await Promise.all(this.#holders);
     this.#isDone = true;
@@ -146,15 +144,6 @@ export class AccessAdministrator implements Actor {
 
   #allNodes(): readonly string[] {
     return this.#context.world.targets().map(({ name }) => name);
-  }
-
-  /** A Prophet member that has lost its disk blocks the cluster version until it is replaced. */
-  async #untilVersionIsRaised(): Promise<void> {
-    while (!this.#isLeaving) {
-      const cluster = await this.#attempt(({ admin }, context) => admin.cluster(context));
-      if ((cluster?.clusterVersion ?? 0) >= AUTH_VERSION) return;
-      await sleep(this.#context.clock, RETRY_MS);
-    }
   }
 
   async #repeat<Result>(call: Call<Result>): Promise<Result> {

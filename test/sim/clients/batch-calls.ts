@@ -7,7 +7,6 @@ import type {
   Precondition,
 } from '../../../src/lib/api/kv/kv-types.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import type { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
 import type { Action, Ending } from '../../../src/lib/verify/history.ts';
 import { type ActionInput, randomPrecondition } from '../../../src/lib/verify/random-actions.ts';
@@ -92,11 +91,6 @@ export function endingsOfBatch(
     return { type: 'ok', result };
   });
   return { type: 'ok', each };
-}
-
-/** Whether a node below cluster version 5 rejected the batch, which spans shards or has checks. */
-export function isApart({ code }: MatrixError): boolean {
-  return code === 'INVALID_ARGUMENT' || code === 'UNSUPPORTED';
 }
 
 /** At least half of the writes are unconditional, so that some batches succeed. */

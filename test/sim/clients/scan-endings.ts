@@ -1,5 +1,5 @@
-// Converts a scan into per-key outcomes. It may have several pages or run on an old release, so it
-// is checked as one read per key. `../reads` checks that a page shows one point in time.
+// Converts a scan into per-key outcomes. It may have several pages, so it is checked as one read
+// per key. `../reads` checks that a page shows one point in time.
 
 import type { ScanRequest, ScanResult } from '../../../src/lib/api/kv/kv-types.ts';
 import { compareBytes, EMPTY, utf8, view } from '../../../src/lib/kernel/bytes.ts';

@@ -12,7 +12,7 @@ import { randomAction } from '../../../src/lib/verify/random-actions.ts';
 import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
 import { violated } from '../invariants/violation.ts';
 import type { Endpoint, KeyService } from '../world/targets.ts';
-import { drawBatch, endingsOfBatch, isApart } from './batch-calls.ts';
+import { drawBatch, endingsOfBatch } from './batch-calls.ts';
 import { boundsOfCount } from './count-bounds.ts';
 import type { Load } from './load.ts';
 import { isRejection } from './rejections.ts';
@@ -165,21 +165,15 @@ export class SimulatedClient {
       action,
       isCheck: write.type === 'check',
     }));
-    let isParted = false;
     const ending = await this.#together(calls, endpoint, async (context) => {
-      try {
-        const writes = batch.map(({ write }) => write);
-        return endingsOfBatch(writes, await endpoint.kv.batch(writes, context));
-      } catch (error) {
-        isParted = isRejection(error) && isApart(error);
-        throw error;
-      }
+      const writes = batch.map(({ write }) => write);
+      return endingsOfBatch(writes, await endpoint.kv.batch(writes, context));
     });
     calls.forEach(({ key }, position) => {
       const one = 'each' in ending ? ending.each[position] : undefined;
       if (one?.type === 'ok') this.#remember(key, one.result);
     });
-    return isParted ? 'ok' : ending.type;
+    return ending.type;
   }
 
   /** Makes one call on several keys. Each key gets its own history entry and outcome. */

@@ -12,8 +12,6 @@ import { openClient } from '../watches/node-calls.ts';
 export interface CounterSettings {
   /** The position of the first key that no other client uses. */
   readonly firstKey: number;
-  /** False if the cluster never reaches the version of increments. */
-  readonly isSupported: boolean;
 }
 
 /** The workload uses this many keys as prefixes, so that splits separate its keys. */
@@ -46,7 +44,7 @@ export class CounterClients implements Actor {
 
   async #run(): Promise<void> {
     const { clock, random, world } = this.#context;
-    const { firstKey, isSupported } = this.#settings;
+    const { firstKey } = this.#settings;
     const { verdict, acknowledged } = await runInvariant({
       ...LOAD,
       clock,
@@ -61,10 +59,7 @@ export class CounterClients implements Actor {
       remove: () => Promise.resolve(),
     });
     if (verdict.type !== 'passed') violated(verdict.explanation);
-    if (acknowledged > 0) {
-      if (!isSupported) violated('An increment succeeded although a node has an old release');
-      world.count('run with increments');
-    }
+    if (acknowledged > 0) world.count('run with increments');
     this.#isDone = true;
   }
 }

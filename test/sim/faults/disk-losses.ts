@@ -26,12 +26,10 @@ export interface DiskLossOptions {
    * decommission another one in the meantime.
    */
   readonly drains: boolean;
-  /** A node that is lost earlier blocks this cluster version until someone removes it. */
-  readonly clusterVersionMin?: number;
 }
 
 export function maySpareDisk(options: DiskLossOptions): MayLose {
-  const { prophets, maxReplicas, drains, clusterVersionMin = 0 } = options;
+  const { prophets, maxReplicas, drains } = options;
   const storesMin = maxReplicas + (drains ? 1 : 0);
   return async ({ victim, comesBack, disks }) => {
     if (prophets.includes(victim) && !areMembersComplete(prophets, disks)) return false;
@@ -47,7 +45,6 @@ export function maySpareDisk(options: DiskLossOptions): MayLose {
     const isGone = !comesBack || prophets.includes(victim);
     if (isGone && drains) return false;
     const prophet = await readProphet(disks, damages);
-    if (prophet.clusterVersion < clusterVersionMin) return false;
     const { stores, shards } = prophet;
     const present = storesByMachine(prophet);
     const left = [...disks.keys()].filter((name) => {

@@ -9,13 +9,8 @@ import { findAllDamage } from './disk-corruption.ts';
 import { maySpareDisk } from './disk-losses.ts';
 import type { MayDamage, MayLose } from './fault-injector.ts';
 
-export function maySpareMember(maxReplicas: number, clusterVersionMin = 0): MayLose {
-  const maySpareStore = maySpareDisk({
-    prophets: [],
-    maxReplicas,
-    drains: false,
-    clusterVersionMin,
-  });
+export function maySpareMember(maxReplicas: number): MayLose {
+  const maySpareStore = maySpareDisk({ prophets: [], maxReplicas, drains: false });
   return async (loss) => (await isProphetIntact(loss.disks)) && maySpareStore(loss);
 }
 

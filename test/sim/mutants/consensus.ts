@@ -2,6 +2,13 @@
 
 import type { Mutant } from './mutant.ts';
 
+/** Raft confirms a read only when a store round cannot, which is too rare to reveal its bugs. */
+const WITHOUT_STORE_ROUNDS = {
+  file: 'node/core/store/reads/store-rounds.ts',
+  replace: 'peers === undefined ||',
+  by: 'true ||',
+};
+
 export const CONSENSUS: readonly Mutant[] = [
   {
     name: 'ack-before-sync',
@@ -144,6 +151,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: '(this.#acks.get(id) ?? 0)',
         by: 'this.#sequence',
       },
+      WITHOUT_STORE_ROUNDS,
     ],
     scenario: 'old-leaders',
     check: /^not-linearizable/,
@@ -158,6 +166,7 @@ export const CONSENSUS: readonly Mutant[] = [
         replace: 'this.#sequence += 1;',
         by: 'this.#sequence = 1;',
       },
+      WITHOUT_STORE_ROUNDS,
     ],
     scenario: 'old-leaders',
     check: /^not-linearizable/,

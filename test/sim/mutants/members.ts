@@ -70,8 +70,8 @@ export const MEMBERS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/prophet/members/version-upgrade.ts',
-        replace: 'if (blockers.length > 0) {',
-        by: 'if (false) {',
+        replace: 'if (blockers.length > 0) return;',
+        by: '',
       },
     ],
     scenario: 'reverted-upgrades',

@@ -39,9 +39,9 @@ const TRANSACTIONS = {
 };
 
 const SCENARIOS = {
-  /** A paused leader, which confirms reads with Raft, resumes after it has been replaced. */
+  /** A paused leader resumes after it has been replaced. */
   'old-leaders': {
-    scene: { releases: 'upgraded', keys: 1, clients: 4, faultsMs: 10_000 },
+    scene: { keys: 1, clients: 4, faultsMs: 10_000 },
     strikes: [
       [
         { type: 'pause', node: BUSIEST, forMs: 2_500 },

@@ -100,8 +100,8 @@ export const WATCHES: readonly Mutant[] = [
       },
       {
         file: 'node/core/store/reads/store-rounds.ts',
-        replace: 'peers?.isSupported() !== true',
-        by: 'true',
+        replace: 'peers === undefined ||',
+        by: 'true ||',
       },
     ],
     scenario: 'idle-watches',

@@ -27,8 +27,6 @@ export const READ_KINDS = [
 export interface ReadSettings {
   /** Sorted. No other client may write them. */
   readonly keys: readonly string[];
-  /** The cluster may never reach the version of consistent reads, so none has to succeed. */
-  readonly hasOldRelease?: boolean;
 }
 
 type Kind = (typeof READ_KINDS)[number] | 'batch';
@@ -44,7 +42,6 @@ const LIMITS = { scanPage: 3 };
 export class ReadClients implements Actor {
   readonly #context: ActorContext;
   readonly #keys: readonly string[];
-  readonly #hasOldRelease: boolean;
   readonly #calls: RecordedCalls;
   readonly #clients: readonly Client[];
   /** The kinds that have not succeeded since healing. */
@@ -52,10 +49,9 @@ export class ReadClients implements Actor {
   #healedMs = Number.POSITIVE_INFINITY;
   #isDone = false;
 
-  constructor(context: ActorContext, { keys, hasOldRelease = false }: ReadSettings) {
+  constructor(context: ActorContext, { keys }: ReadSettings) {
     this.#context = context;
     this.#keys = keys;
-    this.#hasOldRelease = hasOldRelease;
     this.#calls = new RecordedCalls(context);
     this.#clients = [openClient(context, LIMITS), openClient(context, LIMITS)];
   }
@@ -65,7 +61,6 @@ export class ReadClients implements Actor {
   }
 
   leave(): void {
-    if (this.#hasOldRelease) this.#owed.clear();
     this.#healedMs = this.#context.scheduler.now();
   }
 
@@ -99,7 +94,7 @@ export class ReadClients implements Actor {
       case 'read':
         return calls.read({ keys, scans: [scan] }, options);
       case 'page':
-        return calls.page(scan, { ...options, hasOldRelease: this.#hasOldRelease });
+        return calls.page(scan, options);
       case 'getMany':
         return calls.record(kind, async () => ({
           reads: statesOf(keys, await client.getMany(keys, { atomic: true, timeoutMs })),

@@ -84,15 +84,11 @@ export class RecordedCalls {
     });
   }
 
-  page(scan: Scan, options: CallOptions & { readonly hasOldRelease?: boolean }): Promise<boolean> {
+  page(scan: Scan, options: CallOptions): Promise<boolean> {
     return this.record('page', async () => {
       const page = await callNode(
         this.#context,
-        async (kv, call) => {
-          // This waits for the upgrade that makes pages atomic.
-          if (options.hasOldRelease) await kv.read({ keys: [], ranges: [] }, call);
-          return await kv.scan(scan.request, call);
-        },
+        (kv, call) => kv.scan(scan.request, call),
         options,
       );
       return page.type === 'ok' ? { reads: statesOfPage(scan, page.result) } : undefined;

@@ -35,7 +35,7 @@ export interface Watcher extends ActorContext {
 const PAUSES_MS_MAX = [0, 0, 200, 4_000];
 const LIVES_MS_MAX = [2_000, 10_000, 1_000_000];
 const WAIT_MS_MAX = 2_000;
-/** Longer than the longest wait, and than a node's wait for the cluster version. */
+/** Longer than the longest wait. */
 const TIMEOUT_MS_MAX = 6_000;
 const RETRY_MS_MAX = 100;
 

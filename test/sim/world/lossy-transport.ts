@@ -106,6 +106,7 @@ export function lossyTransport(inner: Transport, options: LossyOptions): Transpo
     sendSnapshot: (address, snapshotOptions) => inner.sendSnapshot(address, snapshotOptions),
     identify: (identity) => inner.identify(identity),
     learn: (stores) => inner.learn(stores),
+    hasMetStore: () => inner.hasMetStore(),
     close: () => inner.close(),
     send: (address, envelope) => {
       const { lostPerMille, repeatedPerMille, isShardCut } = options.lossiness();

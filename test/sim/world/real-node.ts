@@ -4,7 +4,7 @@
 import type { PolicyService } from '../../../src/lib/auth/policy-service.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
 import {
-  FIRST_CLUSTER_VERSION,
+  OLDEST_CLUSTER_VERSION,
   SUPPORTED_CLUSTER_VERSION,
 } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
@@ -48,7 +48,7 @@ export interface ClusterSettings {
   /** Assigns the nodes round-robin to this many zones of two hosts each. 0 means no locations. */
   readonly zones: number;
   /**
-   * `upgraded`: nodes start with a release of the first cluster version, until they are upgraded.
+   * `upgraded`: nodes start with a release of the oldest cluster version, until they are upgraded.
    * `reverted`: every second upgrade goes back to that release, and one member never leaves it.
    */
   readonly releases: 'current' | 'upgraded' | 'reverted';
@@ -311,7 +311,7 @@ function configOf(
     valueBytesMax: 2 ** 20,
     version,
     supportedVersion: isOldRelease(ports, settings)
-      ? FIRST_CLUSTER_VERSION
+      ? OLDEST_CLUSTER_VERSION
       : SUPPORTED_CLUSTER_VERSION,
   };
 }

@@ -27,6 +27,7 @@ export function watchedTransport(
     },
     identify: (identity) => inner.identify(identity),
     learn: (stores) => inner.learn(stores),
+    hasMetStore: () => inner.hasMetStore(),
     close: () => inner.close(),
     send: (address, envelope) => {
       onSend(envelope);

@@ -4,7 +4,7 @@
 
 import { EMPTY, equalBytes } from '../bytes.ts';
 import type { ReplicaId } from '../ids.ts';
-import { FIRST_CLUSTER_VERSION } from './cluster-version.ts';
+import { OLDEST_CLUSTER_VERSION } from './cluster-version.ts';
 
 export interface MemberAddress {
   readonly name: string;
@@ -89,7 +89,7 @@ export interface ClusterFacts {
 
 /** The initial state of a new data directory. */
 export const NO_FACTS: ClusterFacts = {
-  clusterVersion: FIRST_CLUSTER_VERSION,
+  clusterVersion: OLDEST_CLUSTER_VERSION,
   membership: undefined,
 };
 

@@ -1,7 +1,7 @@
 // Sends one request to many nodes in parallel, without retries, and names the unreachable ones.
 
 import type { MemberAddress } from '../../../lib/kernel/cluster/membership.ts';
-import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import type { PeerResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { PeerQuestion } from '../../../lib/wire/protobuf/peer-messages.ts';
@@ -25,8 +25,6 @@ export interface FanOut<Report> {
 export interface Collected<Report> {
   readonly reports: readonly Report[];
   readonly unreachable: readonly string[];
-  /** Those unreachable nodes that rejected the call or the connection as UNSUPPORTED. */
-  readonly unsupported: readonly MemberAddress[];
 }
 
 /** Short, because the console polls reports and a hanging node must not freeze it. */
@@ -40,20 +38,15 @@ export async function collect<Report>(
   others.delete(nodeName);
   const reports: Report[] = [];
   const unreachable: string[] = [];
-  const unsupported: MemberAddress[] = [];
   const ask = async (node: MemberAddress): Promise<void> => {
-    const onFailure = (error: unknown): undefined => {
-      if (hasCode(error, 'UNSUPPORTED')) unsupported.push(node);
-      return ignoreCallFailure(error);
-    };
     const report = await transport
       .call(node.address, { request }, { toStoreId: NO_ID, deadline })
-      .then(({ response }) => read(response, node), onFailure);
+      .then(({ response }) => read(response, node), ignoreCallFailure);
     if (report === undefined) unreachable.push(node.name);
     else reports.push(report);
   };
   await Promise.all([...others.values()].map(ask));
-  return { reports, unreachable: unreachable.sort(), unsupported };
+  return { reports, unreachable: unreachable.sort() };
 }
 
 export function ignoreCallFailure(error: unknown): undefined {

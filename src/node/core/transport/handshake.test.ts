@@ -3,6 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
+import {
+  SUPPORTED_CLUSTER_VERSION as NEW,
+  OLDEST_CLUSTER_VERSION as OLD,
+} from '../../../lib/kernel/cluster/cluster-version.ts';
 import { NEVER_STARTED } from '../../../lib/kernel/cluster/incarnation.ts';
 import { type ClusterFacts, NO_FACTS } from '../../../lib/kernel/cluster/membership.ts';
 import { Hello } from '../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
@@ -17,10 +21,10 @@ function factsOf(names: string, revision = 1): ClusterFacts {
   const members = listOf(names).map((member, at) => {
     return { ...member, replicaId: at + 1, nonce: utf8(member.name), isLeaving: false };
   });
-  return { clusterVersion: 2, membership: { revision, members, founders: listOf('a') } };
+  return { clusterVersion: NEW, membership: { revision, members, founders: listOf('a') } };
 }
 
-function nodeOf(list: string, facts = NO_FACTS, supportedVersion = 2) {
+function nodeOf(list: string, facts = NO_FACTS, supportedVersion = NEW) {
   const heard: ClusterFacts[] = [];
   const records = new Map<number, Registered>();
   const handshake = new Handshake({
@@ -83,21 +87,36 @@ test('only a newer membership is passed on', () => {
 });
 
 test('a release that lacks the cluster version is rejected by both sides, by name', () => {
-  const old = nodeOf('a b c', NO_FACTS, 1);
-  const current = nodeOf('a b c', { clusterVersion: 2, membership: undefined });
-  const message = /version 2, but the node at release-1:1 supports only versions up to 1/;
-  assert.throws(() => current.handshake.verify({ ...old.hello(), supportedVersion: 0 }), {
-    message,
-  });
+  const old = nodeOf('a b c', NO_FACTS, OLD);
+  const current = nodeOf('a b c', { clusterVersion: NEW, membership: undefined });
+  const message = /version 18, but the node at release-17:1 supports only versions up to 17/;
+  assert.throws(() => current.handshake.verify(old.hello()), { message });
   assert.throws(() => old.handshake.verify(current.hello()), { code: 'UNSUPPORTED', message });
   assert.deepEqual(old.heard, []);
 });
 
+test('a release below the oldest version is rejected, although no version has been raised', () => {
+  const { handshake, heard } = nodeOf('a b c');
+  // The first releases send no version at all.
+  for (const version of [0, OLD - 1]) {
+    const hello = {
+      ...nodeOf('a b c').hello(),
+      supportedVersion: version,
+      clusterVersion: version,
+    };
+    assert.throws(() => handshake.verify(hello), {
+      code: 'UNSUPPORTED',
+      message: /stop all nodes/,
+    });
+  }
+  assert.deepEqual(heard, []);
+});
+
 test('an open stream of an older release ends when the version is raised', () => {
   const { handshake } = nodeOf('a b c');
-  const peer = handshake.verify(nodeOf('a b c', NO_FACTS, 1).hello());
+  const peer = handshake.verify(nodeOf('a b c', NO_FACTS, OLD).hello());
   handshake.checkFence(peer);
-  const facts = { clusterVersion: 2, membership: undefined };
+  const facts = { clusterVersion: NEW, membership: undefined };
   handshake.identify({ storeId: 0, ...NEVER_STARTED, facts });
   assert.throws(() => handshake.checkFence(peer), { code: 'UNSUPPORTED' });
 });

@@ -15,7 +15,7 @@ import { forgetOldest } from '../../../lib/collections/forget-oldest.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { isRecoveryOf } from '../../../lib/kernel/cluster/cluster-lineage.ts';
 import {
-  reportedVersion,
+  OLDEST_CLUSTER_VERSION,
   SUPPORTED_CLUSTER_VERSION,
 } from '../../../lib/kernel/cluster/cluster-version.ts';
 import {
@@ -54,7 +54,7 @@ export interface Peer {
   /** The current incarnation of the process. */
   readonly newestIncarnation: number;
   readonly earlierIncarnations: readonly number[];
-  /** Identifies the peer's data directory. Empty if the peer runs an older release. */
+  /** Identifies the peer's data directory. */
   readonly nonce: Uint8Array;
   readonly supportedVersion: number;
 }
@@ -72,7 +72,7 @@ export interface Identity extends Start {
 export interface Registered {
   readonly id: StoreId;
   readonly address: string;
-  /** The incarnation that registered last. 0 if Prophet runs an older release that omits it. */
+  /** The incarnation that registered last. */
   readonly incarnation: number;
 }
 
@@ -166,22 +166,22 @@ export class Handshake {
           `but at least ${PROTOCOL_VERSION} is required`,
       );
     }
+    if (hello.supportedVersion < OLDEST_CLUSTER_VERSION) throw oldReleaseError(hello);
     const membership = fromMembership(hello.membership);
     const ours = { configured: this.#prophetMembers, membership: this.#newestFacts.membership };
     const theirs = { configured: hello.prophetMembers, membership };
     if (!isSameCluster(ours, theirs)) throw copiedClusterError(hello);
-    const clusterVersion = reportedVersion(hello.clusterVersion);
-    const { protection } = hello;
+    const { clusterVersion, protection } = hello;
     const facts = mergeFacts(this.#newestFacts, { clusterVersion, membership, protection });
     this.checkTarget(hello.toStoreId);
     const peer = {
       storeId: hello.fromStoreId,
       address: truncate(hello.fromAddress),
       incarnation: hello.incarnation,
-      newestIncarnation: hello.newestIncarnation || hello.incarnation,
+      newestIncarnation: hello.newestIncarnation,
       earlierIncarnations: hello.earlierIncarnations,
       nonce: Uint8Array.from(hello.nonce.subarray(0, TEXT_LENGTH_MAX)),
-      supportedVersion: reportedVersion(hello.supportedVersion),
+      supportedVersion: hello.supportedVersion,
     };
     this.#checkVersion(peer, facts);
     if (facts !== this.#newestFacts) {
@@ -201,6 +201,11 @@ export class Handshake {
   isTrusted(peer: Peer): boolean {
     const known = this.#registered.get(peer.storeId);
     return known === undefined || isRegisteredAs(peer, known);
+  }
+
+  /** Whether a peer has had a store id, which only a running Prophet assigns. */
+  get hasMetStore(): boolean {
+    return this.#fences.size > 0;
   }
 
   /** The newest facts that any peer has sent. */
@@ -308,6 +313,14 @@ export class Handshake {
 
 function isRegisteredAs({ address, newestIncarnation }: Peer, known: Registered): boolean {
   return known.address === address || known.incarnation === newestIncarnation;
+}
+
+function oldReleaseError({ fromAddress }: Hello): MatrixError {
+  return new MatrixError(
+    'UNSUPPORTED',
+    `The node at ${truncate(fromAddress)} runs a release before 0.2.0, which cannot run beside ` +
+      'a release after it: stop all nodes, and start them with the new release',
+  );
 }
 
 function copiedClusterError({ fromAddress, prophetMembers }: Hello): MatrixError {

@@ -122,6 +122,10 @@ export class NodeTransport implements Transport {
     this.#context.handshake.learn(stores);
   }
 
+  hasMetStore(): boolean {
+    return this.#context.handshake.hasMetStore;
+  }
+
   identify(identity: Identity): void {
     this.#context.handshake.identify(identity);
     for (const { control, bulk } of this.#peers.values()) {

@@ -2,6 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Scheduler } from '../../../../test/sim/world/scheduler.ts';
 import { SimulatedClock } from '../../../../test/sim/world/simulated-clock.ts';
+import {
+  SUPPORTED_CLUSTER_VERSION as NEW,
+  OLDEST_CLUSTER_VERSION as OLD,
+} from '../../../lib/kernel/cluster/cluster-version.ts';
 import { NEVER_STARTED } from '../../../lib/kernel/cluster/incarnation.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { SeededRandom } from '../../../lib/kernel/random.ts';
@@ -9,16 +13,17 @@ import { NodeTransport } from './node-transport.ts';
 import { MemoryNetwork } from './testing/memory-wire.ts';
 import { append } from './testing/transport-harness.ts';
 
-test('a release without cluster versions receives nothing after the version is raised', async () => {
+test('a silent peer of an older release receives nothing after the version is raised', async () => {
   const scheduler = new Scheduler();
   const clock = new SimulatedClock({ scheduler });
   const network = new MemoryNetwork({ clock, policy: () => ({ type: 'deliver', delayMs: 1 }) });
   let received = 0;
-  // It ignores the fields of a hello that it does not know, so it never ends the stream itself.
+  // It sends one hello, and never ends the stream itself.
   await network.wire('old').listen('old', {
     onExchange: (link) => ({
       onFrame: ({ hello, envelopes }) => {
-        if (hello) link.write({ hello: { clusterId: 'c', protocolVersion: 1 } });
+        if (hello)
+          link.write({ hello: { clusterId: 'c', protocolVersion: 1, supportedVersion: OLD } });
         received += envelopes.length;
       },
       onDrain() {},
@@ -40,7 +45,7 @@ test('a release without cluster versions receives nothing after the version is r
   transport.send('old', append(0, 10));
   await scheduler.run({ untilMs: 100 });
   assert.equal(received, 1);
-  const facts = { clusterVersion: 2, membership: undefined };
+  const facts = { clusterVersion: NEW, membership: undefined };
   transport.identify({ storeId: 0, ...NEVER_STARTED, facts });
   transport.send('old', append(0, 10));
   await scheduler.run({ untilMs: 2_000 });

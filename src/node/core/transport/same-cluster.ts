@@ -19,7 +19,7 @@ export interface MemberView {
 }
 
 export function isSameCluster(one: MemberView, other: MemberView): boolean {
-  // An older release does not send its list.
+  // Only a transport without Prophet has no list.
   if (one.configured === '' || other.configured === '') return true;
   const ours = parseMembers(one.configured);
   const theirs = parseMembers(other.configured);

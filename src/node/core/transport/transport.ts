@@ -118,5 +118,7 @@ export interface Transport {
   identify(identity: Identity): void;
   /** Sets the stores registered with Prophet, which reveal processes that run on copies. */
   learn(stores: readonly Registered[]): void;
+  /** Whether a peer has had a store id, which proves that the cluster exists. */
+  hasMetStore(): boolean;
   close(): Promise<void>;
 }

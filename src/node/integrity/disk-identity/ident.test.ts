@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import {
+  SUPPORTED_CLUSTER_VERSION as NEW,
+  OLDEST_CLUSTER_VERSION as OLD,
+} from '../../../lib/kernel/cluster/cluster-version.ts';
 import { NO_ID } from '../../../lib/kernel/ids.ts';
 import { SeededRandom } from '../../../lib/kernel/random.ts';
-import { CorruptRecordError, checksummedRecord, openRecord } from '../../core/storage/checksum.ts';
+import { CorruptRecordError, checksummedRecord } from '../../core/storage/checksum.ts';
 import { identKey } from '../../core/storage/keys.ts';
 import { lossRecord } from '../../core/storage/loss-record.ts';
 import { MemoryEngine, MemoryState } from '../../core/storage/testing/memory-engine.ts';
@@ -110,18 +114,26 @@ test('opening a recovered directory with the old cluster id reports the new id',
   await assert.rejects(openIdent(engine, owner()), /--cluster-id one-recovered-2/);
 });
 
-test('a directory keeps format 3 until it stores a cluster version, which a release must support', async () => {
+test('a directory stores the cluster version, which a release must support', async () => {
   const engine = new MemoryEngine();
   const first = await openIdent(engine, owner());
-  assert.equal(openRecord(identKey(), encodeIdent(first)).version, 3);
   const member = { replicaId: 9, name: 'a', address: 'a:1', nonce: first.nonce, isLeaving: false };
   const facts = {
-    clusterVersion: 2,
+    clusterVersion: NEW,
     membership: { revision: 4, members: [member], founders: [{ name: 'f', address: 'f:1' }] },
   };
   const value = encodeIdent({ ...first, facts });
-  assert.equal(openRecord(identKey(), value).version, 4);
   await engine.write([{ type: 'put', key: identKey(), value }]);
-  await assert.rejects(openIdent(engine, { ...owner(), supportedVersion: 1 }), /has version 2/);
+  await assert.rejects(openIdent(engine, { ...owner(), supportedVersion: OLD }), /has version 18/);
   assert.deepEqual((await openIdent(engine, owner())).facts, facts);
+});
+
+test('a start writes the oldest version over a lower one, which keeps older releases out', async () => {
+  const engine = new MemoryEngine();
+  const first = await openIdent(engine, owner());
+  const value = encodeIdent({ ...first, facts: { clusterVersion: 14, membership: undefined } });
+  await engine.write([{ type: 'put', key: identKey(), value }]);
+  const second = await openIdent(engine, owner());
+  const facts = { clusterVersion: OLD, membership: undefined };
+  assert.deepEqual(engine.get(identKey()), encodeIdent({ ...second, facts }));
 });

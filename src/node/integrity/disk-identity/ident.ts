@@ -1,15 +1,10 @@
 // The identity of a data directory: its cluster, node and store. It is written and checked before
 // anything else. It contains no address (lesson 12).
 
-import {
-  type ByteReader,
-  ByteWriter,
-  DecodeError,
-  readList,
-} from '../../../lib/kernel/byte-codec.ts';
+import { type ByteReader, ByteWriter, readList } from '../../../lib/kernel/byte-codec.ts';
 import { descendsFrom } from '../../../lib/kernel/cluster/cluster-lineage.ts';
 import {
-  FIRST_CLUSTER_VERSION,
+  OLDEST_CLUSTER_VERSION,
   SUPPORTED_CLUSTER_VERSION,
 } from '../../../lib/kernel/cluster/cluster-version.ts';
 import {
@@ -49,12 +44,10 @@ export interface IdentOwner {
 }
 
 /**
- * The format of the whole data directory. Format 2 added the WAL outside the database, and format 3
- * added blob files. A release that does not know them would read stale state and raw pointers, so
- * it must reject the directory.
+ * The format of the whole data directory. Format 2 added the WAL outside the database, format 3
+ * blob files, and format 4 the cluster version. A release rejects a higher format or version than
+ * it knows, so writing the identity at each start keeps older releases out of the directory.
  */
-const FIRST_VERSION_FORMAT = 3;
-/** Used from cluster version 2 on, so that releases without cluster versions reject it. */
 const FORMAT = 4;
 const NONCE_BYTES = 16;
 
@@ -89,9 +82,6 @@ export function encodeIdent(ident: Ident): Uint8Array {
   for (const incarnation of ident.earlier) writer.u64(incarnation);
   writer.bool(ident.isVoid === true);
   const { clusterVersion, membership, protection } = ident.facts;
-  if (clusterVersion === FIRST_CLUSTER_VERSION) {
-    return checksummedRecord(FIRST_VERSION_FORMAT, identKey(), writer.finish());
-  }
   writer.u32(clusterVersion).bool(membership !== undefined);
   if (membership !== undefined) writeMembership(writer, membership);
   if (protection !== undefined) writer.u32(protection);
@@ -119,7 +109,7 @@ export function decodeIdent(record: Uint8Array): Ident {
     nonce: Uint8Array.from(reader.bytes()),
     storeId: reader.u64(),
     incarnation: reader.u64(),
-    // Records of the first releases end here, and those releases ignore the remaining fields.
+    // Records of the first releases end here.
     earlier: reader.remaining() === 0 ? [] : readList(reader, (item) => item.u64()),
     isVoid: reader.remaining() > 0 && reader.bool(),
     facts: version < FORMAT ? NO_FACTS : readFacts(reader),
@@ -127,10 +117,7 @@ export function decodeIdent(record: Uint8Array): Ident {
 }
 
 function readFacts(reader: ByteReader): ClusterFacts {
-  const clusterVersion = reader.u32();
-  if (clusterVersion <= FIRST_CLUSTER_VERSION) {
-    throw new DecodeError(`Format ${FORMAT} cannot have cluster version ${clusterVersion}`);
-  }
+  const clusterVersion = Math.max(OLDEST_CLUSTER_VERSION, reader.u32());
   const membership = reader.bool() ? readMembership(reader) : undefined;
   return {
     clusterVersion,

@@ -3,7 +3,6 @@
 // then learns whether the member has recorded a different one.
 
 import type { Clock } from '../../../lib/kernel/clock.ts';
-import { reportedVersion } from '../../../lib/kernel/cluster/cluster-version.ts';
 import type { Start } from '../../../lib/kernel/cluster/incarnation.ts';
 import { hasCode } from '../../../lib/kernel/errors.ts';
 import { NO_ID, PROPHET_SHARD } from '../../../lib/kernel/ids.ts';
@@ -44,7 +43,7 @@ export async function askHistory(context: ProbeContext, address: string): Promis
   return response.hasHistory ? 'some' : 'none';
 }
 
-/** Never rejects. A member of an older release records nothing, but yields `remembered`. */
+/** Never rejects. */
 export async function introduce(
   context: ProbeContext,
   { address, member }: { readonly address: string; readonly member: MemberIdentity },
@@ -62,9 +61,8 @@ export async function askVersions(
 ): Promise<VersionReport | undefined> {
   const response = await probe(context, { address });
   if (response === undefined) return undefined;
-  const supportedVersion = reportedVersion(response.supportedVersion);
-  const clusterVersion = reportedVersion(response.clusterVersion);
-  return { supportedVersion, clusterVersion, clusterOptions: response.clusterOptions ?? {} };
+  const { supportedVersion = 0, clusterVersion = 0, clusterOptions = {} } = response;
+  return { supportedVersion, clusterVersion, clusterOptions };
 }
 
 /** The Raft configuration that removed the member at this address, if it has applied one. */

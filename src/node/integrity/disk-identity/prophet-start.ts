@@ -11,7 +11,6 @@
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../lib/kernel/clock.ts';
-import { FIRST_CLUSTER_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import type { Member } from '../../../lib/kernel/cluster/membership.ts';
 import { DiskFaultError } from '../../../lib/kernel/cluster/node-exit-codes.ts';
 import { NO_ID, PROPHET_SHARD, type ReplicaId } from '../../../lib/kernel/ids.ts';
@@ -30,6 +29,8 @@ export interface ProphetStartOptions extends PeerAccess {
   readonly identity: Pick<OwnIdentity, 'nonce' | 'start' | 'facts'>;
   /** `--join`: the cluster exists, so this node never founds one. */
   readonly isJoining?: boolean | undefined;
+  /** Whether this node's disk or a peer's handshake has shown that the cluster exists. */
+  readonly knowsCluster: () => boolean;
   readonly isStopped: () => boolean;
 }
 
@@ -100,9 +101,7 @@ export async function waitUntilMayVote(options: ProphetStartOptions): Promise<vo
   for (let round = 0; !options.isStopped(); round += 1) {
     const histories = await askOthers(options);
     if (options.isStopped()) return;
-    // Only a leader raises the cluster version, which every node sends in its handshakes.
-    const exists =
-      histories.includes('some') || options.identity.facts.clusterVersion > FIRST_CLUSTER_VERSION;
+    const exists = histories.includes('some') || options.knowsCluster();
     if (!exists && !histories.includes('unknown') && options.isJoining !== true) {
       if (await isRememberedBy(majority - 1, options)) return;
     } else {

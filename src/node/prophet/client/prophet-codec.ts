@@ -2,7 +2,6 @@
 // fields pass through unchanged, so only the fields that differ appear here.
 
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
-import { reportedVersion } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { DISK_LEVELS, type DiskLevel } from '../../../lib/kernel/cluster/disk-level.ts';
 import { invalid } from '../../../lib/kernel/errors.ts';
 import {
@@ -201,9 +200,8 @@ export function toCluster(response: ClusterResponse): ClusterResponseInit {
 
 export function fromCluster({ membership: wire, ...response }: WireCluster): ClusterResponse {
   const membership = fromMembership(wire);
-  const clusterVersion = reportedVersion(response.clusterVersion);
   const warnings = response.warnings.map(fromRemark);
-  return { ...response, clusterVersion, warnings, ...(membership && { membership }) };
+  return { ...response, warnings, ...(membership && { membership }) };
 }
 
 /** Decodes a shard and copies its keys, because the result outlives the frame's buffer. */

@@ -4,14 +4,7 @@ import { utf8 } from '../../../lib/kernel/bytes.ts';
 import { LATER, LOCAL, Setting } from '../testing/prophet-world.ts';
 
 test('a leaving member stays listed while the entry that adds it may still be applied', async (t) => {
-  const versions = { supportedVersion: 2, clusterVersion: 2 };
-  const local = {
-    ...LOCAL,
-    versions: () => versions,
-    storeVersion: async () => {},
-    askVersions: async () => versions,
-  };
-  const setting = new Setting({}, local);
+  const setting = new Setting({}, LOCAL);
   const { prophet, machine, group, clock } = setting;
   for (const { name } of LOCAL.configured) {
     await prophet.probeMember({ name, nonce: utf8(name) }, LATER);

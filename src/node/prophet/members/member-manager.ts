@@ -4,7 +4,6 @@
 
 import { AssertionError } from '../../../lib/kernel/assert.ts';
 import { EMPTY, equalBytes } from '../../../lib/kernel/bytes.ts';
-import { MEMBERSHIP_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import {
   foundersOf,
   isClaimed,
@@ -108,15 +107,6 @@ export class MemberManager {
 
   /** Resolves when the change is committed. The Raft configuration follows later. */
   async change(request: ChangeMemberRequest, deadline: number): Promise<void> {
-    // Raising the version cannot be undone, so the request is checked first.
-    if (this.#plan(request) === undefined) return;
-    if (this.#options.machine.state.clusterVersion < MEMBERSHIP_VERSION) {
-      const { members, replicas } = this.#view();
-      const isUp = ({ replicaId }: Member): boolean =>
-        replicas.some((replica) => replica.replicaId === replicaId && replica.isUp);
-      const down = members.filter((member) => !isUp(member)).map(({ name }) => name);
-      await this.upgrade.raise(deadline, down);
-    }
     const members = this.#plan(request);
     if (members === undefined) return;
     await this.#put(members, deadline);

@@ -1,22 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
+import {
+  SUPPORTED_CLUSTER_VERSION as NEW,
+  OLDEST_CLUSTER_VERSION as OLD,
+} from '../../../lib/kernel/cluster/cluster-version.ts';
 import { LATER, LOCAL, Setting } from '../testing/prophet-world.ts';
 
 /** Three members, of which `n1` leads, and one store. A release of 0 does not respond. */
 async function clusterOf(releases: { n2: number; n3: number; store: number }) {
-  const node = { stored: 1, isStoredByOthers: true };
+  const node = { stored: OLD, isStoredByOthers: true };
   const setting = new Setting(
     {},
     {
       ...LOCAL,
-      versions: () => ({ supportedVersion: 2, clusterVersion: node.stored }),
+      versions: () => ({ supportedVersion: NEW, clusterVersion: node.stored }),
       storeVersion: async (version) => {
         node.stored = version;
       },
       askVersions: async ({ name }) => {
         const supportedVersion = name === 'n2' ? releases.n2 : releases.n3;
-        const clusterVersion = node.isStoredByOthers ? node.stored : 1;
+        const clusterVersion = node.isStoredByOthers ? node.stored : OLD;
         return supportedVersion === 0 ? undefined : { supportedVersion, clusterVersion };
       },
     },
@@ -45,59 +49,46 @@ const REPLACE = {
 } as const;
 
 test('the cluster version is raised when every member and store supports it', async () => {
-  const { status } = await clusterOf({ n2: 2, n3: 2, store: 2 });
-  assert.deepEqual(await status(), [2, 2, '']);
+  const { status } = await clusterOf({ n2: NEW, n3: NEW, store: NEW });
+  assert.deepEqual(await status(), [NEW, NEW, '']);
 });
 
 for (const [releases, blockedBy] of [
-  [{ n2: 1, n3: 2, store: 2 }, 'n2 runs an older release'],
-  [{ n2: 2, n3: 0, store: 2 }, 'n3 has not reported its version'],
-  [{ n2: 2, n3: 2, store: 0 }, 's1 runs an older release'],
+  [{ n2: OLD, n3: NEW, store: NEW }, 'n2 runs an older release'],
+  [{ n2: NEW, n3: 0, store: NEW }, 'n3 has not reported its version'],
+  [{ n2: NEW, n3: NEW, store: OLD }, 's1 runs an older release'],
 ] as const) {
   test(`no node stores the version while ${blockedBy}`, async () => {
     const { status } = await clusterOf(releases);
-    assert.deepEqual(await status(), [1, 1, blockedBy]);
+    assert.deepEqual(await status(), [OLD, OLD, blockedBy]);
   });
 }
 
 test('a store that has stopped may come back with its older release', async () => {
-  const { setting, status } = await clusterOf({ n2: 2, n3: 2, store: 2 });
+  const { setting, status } = await clusterOf({ n2: NEW, n3: NEW, store: NEW });
   setting.clock.pass(4_000);
-  assert.deepEqual(await status(), [1, 1, 's1 has not reported its version']);
+  assert.deepEqual(await status(), [OLD, OLD, 's1 has not reported its version']);
 });
 
 test('the version is committed only after every member has stored it', async () => {
-  const { node, status } = await clusterOf({ n2: 2, n3: 2, store: 2 });
+  const { node, status } = await clusterOf({ n2: NEW, n3: NEW, store: NEW });
   node.isStoredByOthers = false;
-  assert.deepEqual(await status(), [1, 2, '']);
+  assert.deepEqual(await status(), [OLD, NEW, '']);
   node.isStoredByOthers = true;
-  assert.deepEqual(await status(), [2, 2, '']);
+  assert.deepEqual(await status(), [NEW, NEW, '']);
 });
 
-test('a lost member does not block the version that its replacement needs', async () => {
-  const { setting } = await clusterOf({ n2: 2, n3: 0, store: 2 });
+test('a lost member can be replaced while it blocks the version', async () => {
+  const { setting } = await clusterOf({ n2: NEW, n3: 0, store: NEW });
   await setting.prophet.changeMember(REPLACE, LATER);
   const { clusterVersion, membership } = setting.machine.state;
-  assert.deepEqual([clusterVersion, membership?.members.length], [2, 4]);
+  assert.deepEqual([clusterVersion, membership?.members.length], [OLD, 4]);
 });
 
-test('the membership does not change while another node runs an older release', async () => {
-  const { setting, node } = await clusterOf({ n2: 1, n3: 0, store: 2 });
-  await assert.rejects(setting.prophet.changeMember(REPLACE, LATER), /n2 runs an older release/);
-  assert.deepEqual([node.stored, setting.machine.state.membership], [1, undefined]);
-});
-
-test('a request that is rejected does not raise the version', async () => {
-  const { setting, node } = await clusterOf({ n2: 2, n3: 2, store: 2 });
-  const change = { ...REPLACE, name: 'n2', replicaId: 2 };
-  await assert.rejects(setting.prophet.changeMember(change, LATER), /n2 is up/);
-  assert.equal(node.stored, 1);
-});
-
-test('a change waits for a store that has just registered, instead of being rejected', async () => {
-  const { setting } = await clusterOf({ n2: 2, n3: 0, store: 2 });
-  const storeId = await setting.register('s2');
-  await assert.rejects(setting.prophet.changeMember(REPLACE, LATER), { code: 'UNAVAILABLE' });
-  await setting.heartbeat(storeId, { supportedVersion: 2 });
-  await setting.prophet.changeMember(REPLACE, LATER);
+test('a change of the policy raises the version first, if it can', async () => {
+  for (const n2 of [OLD, NEW]) {
+    const { setting } = await clusterOf({ n2, n3: NEW, store: NEW });
+    await setting.prophet.preparePolicyChange({}, LATER);
+    assert.equal(setting.machine.state.clusterVersion, n2);
+  }
 });

@@ -15,7 +15,6 @@ import type { ProphetMachine } from '../state/prophet-machine.ts';
 import { successorOf } from '../state/succession.ts';
 import type { Heartbeats } from '../view/heartbeats.ts';
 import type { LocalMember, VersionReport } from './local-member.ts';
-import { rejected } from './member-changes.ts';
 
 export interface VersionUpgradeOptions {
   readonly machine: ProphetMachine;
@@ -52,55 +51,39 @@ export class VersionUpgrade {
   }
 
   /**
-   * Rejects with PRECONDITION_FAILED while a node is too old or unreachable. A membership change
-   * passes the members that are `down`, because a lost member could never be replaced if it had to
-   * agree. In that case these members, and the stores that are down, are ignored.
+   * Does nothing while a node is too old or unreachable. Rejects with UNAVAILABLE while the members
+   * are storing the version.
    */
-  async raise(deadline: number, down?: readonly string[]): Promise<void> {
+  async raise(deadline: number): Promise<void> {
     const { local, propose } = this.#options;
     const { supportedVersion: version, clusterVersion: stored } = local.versions();
-    const reports = await this.#fetchVersions(down);
+    const reports = await this.#fetchVersions();
     const blockers = [
       ...[...reports].flatMap(([name, report]) => blocker(name, report?.supportedVersion, version)),
       // Once a member has stored the version, older stores are rejected anyway.
-      ...(stored < version ? this.#storeBlockers(version, down) : []),
+      ...(stored < version ? this.#storeBlockers(version) : []),
     ];
     this.#blockedBy = [...new Set(blockers)].slice(0, NAMED_MAX).join(', ');
-    if (blockers.length > 0) {
-      const text = `Cluster version ${version} is not available yet: ${this.#blockedBy}`;
-      throw this.#awaitsHeartbeat() ? new MatrixError('UNAVAILABLE', text) : rejected(text);
-    }
+    if (blockers.length > 0) return;
     await local.storeVersion(version);
-    const confirmed = await this.#fetchVersions(down);
+    const confirmed = await this.#fetchVersions();
     if ([...confirmed.values()].some((report) => (report?.clusterVersion ?? 0) < version)) {
       throw new MatrixError('UNAVAILABLE', `Prophet's members are storing version ${version}`);
     }
     await propose({ type: 'raise-version', version }, deadline);
   }
 
-  /** True if a store has just registered or the leader is new, so that the caller should retry. */
-  #awaitsHeartbeat(): boolean {
-    const { machine, heartbeats, clock } = this.#options;
-    return [...machine.state.stores.keys()].some(
-      (id) =>
-        !this.#supportedByStore.has(id) &&
-        heartbeats.heartbeatAgeMs(id, clock.now()) < LIMITS.safetyTimeoutMs,
-    );
-  }
-
-  async #fetchVersions(
-    down: readonly string[] = [],
-  ): Promise<ReadonlyMap<string, VersionReport | undefined>> {
+  async #fetchVersions(): Promise<ReadonlyMap<string, VersionReport | undefined>> {
     const { machine, local } = this.#options;
     const { membership } = machine.state;
     const hasReplica = (member: Member): boolean => membership === undefined || isClaimed(member);
     const pending = resolveMembers(membership, local.configured)
-      .filter((member) => hasReplica(member) && ![local.name, ...down].includes(member.name))
+      .filter((member) => hasReplica(member) && member.name !== local.name)
       .map(async (member) => [member.name, await local.askVersions(member)] as const);
     return new Map(await Promise.all(pending));
   }
 
-  #storeBlockers(version: number, down: readonly string[] | undefined): readonly string[] {
+  #storeBlockers(version: number): readonly string[] {
     const { machine, heartbeats } = this.#options;
     const { state } = machine;
     const now = this.#options.clock.now();
@@ -109,8 +92,6 @@ export class VersionUpgrade {
       if (store.state === 'removed' || successorOf(state, store) !== undefined) return [];
       // A store that has just stopped may be rolling back to its older release.
       const isRecent = heartbeats.heartbeatAgeMs(id, now) < LIMITS.safetyTimeoutMs;
-      const isDown = down?.includes(name) === true || heartbeats.liveness(id, now) === 'down';
-      if (down !== undefined && isDown && !isRecent) return [];
       return blocker(name, isRecent ? this.#supportedByStore.get(id) : undefined, version);
     });
   }

@@ -9,7 +9,7 @@ import { unreachable } from '../../../lib/kernel/assert.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
 import { equalBytes, view } from '../../../lib/kernel/bytes.ts';
 import { descendsFrom } from '../../../lib/kernel/cluster/cluster-lineage.ts';
-import { FIRST_CLUSTER_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
+import { OLDEST_CLUSTER_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { isClaimed, type Membership } from '../../../lib/kernel/cluster/membership.ts';
 import type { EntryId, ShardId, StoreId } from '../../../lib/kernel/ids.ts';
 import { isNewerEpoch, type ShardMeta } from '../../core/shard/model/shard-meta.ts';
@@ -55,7 +55,7 @@ export class ProphetMachine implements StateMachine {
   readonly #stores = new Map<StoreId, StoreRecord>();
   readonly #shards = new Map<ShardId, ShardMeta>();
   readonly #members = new Map<string, Uint8Array>();
-  #clusterVersion = FIRST_CLUSTER_VERSION;
+  #clusterVersion = OLDEST_CLUSTER_VERSION;
   #membership: Membership | undefined;
   readonly #policy = new PolicyState();
   #catalog = new CatalogState();
@@ -112,7 +112,7 @@ export class ProphetMachine implements StateMachine {
     this.#initialShards.clear();
     this.#members.clear();
     this.#catalog = new CatalogState();
-    this.#clusterVersion = FIRST_CLUSTER_VERSION;
+    this.#clusterVersion = OLDEST_CLUSTER_VERSION;
     this.#membership = undefined;
     for (const { key, value } of entries) if (!isPolicyKey(key)) this.#loadRecord(key, value);
     this.#policy.load(entries);
@@ -130,7 +130,7 @@ export class ProphetMachine implements StateMachine {
     } else if (kind === records.RECORD_KINDS.member) {
       this.#members.set(view(key.subarray(2)).toString('utf8'), records.decodeMember(key, value));
     } else if (kind === records.RECORD_KINDS.version) {
-      this.#clusterVersion = records.decodeVersion(key, value);
+      this.#clusterVersion = Math.max(OLDEST_CLUSTER_VERSION, records.decodeVersion(key, value));
     } else if (kind === records.RECORD_KINDS.membership) {
       this.#membership = records.decodeMembership(key, value);
     } else if (kind === records.RECORD_KINDS.droppedShard) {

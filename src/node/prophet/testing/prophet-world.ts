@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { EMPTY, toMapKey, utf8 } from '../../../lib/kernel/bytes.ts';
 import type { Clock, Timer } from '../../../lib/kernel/clock.ts';
+import { OLDEST_CLUSTER_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
@@ -17,13 +18,16 @@ import { ProphetMachine } from '../state/prophet-machine.ts';
 
 export const LATER = Number.POSITIVE_INFINITY;
 
-/** The first of three members, none of which supports more than the first cluster version. */
+/** The first of three members, none of which supports more than the oldest cluster version. */
 export const LOCAL: LocalMember = {
   name: 'n1',
   configured: ['n1', 'n2', 'n3'].map((name) => ({ name, address: `${name}:1` })),
   isJoining: true,
   delayMs: () => 0,
-  versions: () => ({ supportedVersion: 1, clusterVersion: 1 }),
+  versions: () => ({
+    supportedVersion: OLDEST_CLUSTER_VERSION,
+    clusterVersion: OLDEST_CLUSTER_VERSION,
+  }),
   storeVersion: () => assert.fail('No version is raised'),
   askVersions: async () => undefined,
 };

@@ -121,13 +121,6 @@ describe('Admin', () => {
     assert.equal(local?.sizeBytes, 100);
   });
 
-  test('a split asks for an upgrade if the leader does not support it', async () => {
-    const world = new TestAdmin();
-    world.cluster.addShard({ id: 1 }, 2);
-    const split = world.admin().split(Buffer.from('m'), { deadline: 1000 });
-    await assert.rejects(world.cluster.settle(split), /PRECONDITION_FAILED.*upgrade all nodes/);
-  });
-
   test('the cluster status lists the Prophet leader and all members with their states', async () => {
     const view = await new TestAdmin().admin().cluster({ deadline: 1000 });
     assert.deepEqual(view.prophet, {

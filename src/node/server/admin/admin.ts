@@ -6,7 +6,7 @@ import type { Store } from '../../../lib/api/admin/cluster.ts';
 import { compareBytes, EMPTY, endsAfter } from '../../../lib/kernel/bytes.ts';
 import { sleep } from '../../../lib/kernel/clock.ts';
 import { isClaimed, type Member, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
-import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
+import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId, type StoreId } from '../../../lib/kernel/ids.ts';
 import type { CallContext } from '../../core/routing/call-context.ts';
 import { replicaById } from '../../core/shard/model/shard-meta.ts';
@@ -141,16 +141,10 @@ export class Admin implements AdminService {
       action === 'add'
         ? { address: change.address, replicaId: NO_ID }
         : { address: '', replicaId: change.id ?? (await this.#idOf(name, context)) };
-    try {
-      await this.#options.prophet.changeMember(
-        { action, name, isForced, ...request },
-        context.deadline,
-      );
-    } catch (error) {
-      if (!hasCode(error, 'UNSUPPORTED')) throw error;
-      const text = 'A Prophet member runs an older release: upgrade all nodes first';
-      throw new MatrixError('PRECONDITION_FAILED', text, { retry: 'no', cause: error });
-    }
+    await this.#options.prophet.changeMember(
+      { action, name, isForced, ...request },
+      context.deadline,
+    );
   }
 
   async #idOf(name: string, context: CallContext): Promise<ReplicaId> {
@@ -161,15 +155,8 @@ export class Admin implements AdminService {
     throw new MatrixError('NOT_FOUND', `Prophet has no member ${name}: its members are ${names}`);
   }
 
-  async split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
-    try {
-      return await this.#options.kv.split(key, context);
-    } catch (error) {
-      if (!hasCode(error, 'UNSUPPORTED')) throw error;
-      // An older follower rejects the operation too, instead of naming the leader.
-      const text = 'A store of the shard runs an older release: upgrade all nodes first';
-      throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
-    }
+  split(key: Uint8Array, context: CallContext): Promise<SplitOutcome> {
+    return this.#options.kv.split(key, context);
   }
 
   async transferLeader(transfer: LeaderTransfer, context: CallContext): Promise<void> {
@@ -273,8 +260,6 @@ function viewOfMember(member: Member, replicas: readonly MemberHealth[]): Member
 function stateOf(member: Member, replicas: readonly MemberHealth[]): MemberView['state'] {
   if (member.isLeaving) return 'leaving';
   const replica = replicas.find(({ replicaId }) => replicaId === member.replicaId);
-  // A leader of an older release lists no replicas, and all its members are voters.
-  if (replica === undefined && replicas.length > 0)
-    return isClaimed(member) ? 'learner' : 'pending';
-  return replica?.isLearner === true ? 'learner' : 'voter';
+  if (replica === undefined) return isClaimed(member) ? 'learner' : 'pending';
+  return replica.isLearner ? 'learner' : 'voter';
 }

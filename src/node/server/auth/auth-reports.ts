@@ -3,9 +3,7 @@
 
 import type { AuthStatus, NodeAuthStatus } from '../../../lib/api/admin/auth.ts';
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
-import { AUTH_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import type { MemberAddress } from '../../../lib/kernel/cluster/membership.ts';
-import { PROPHET_SHARD } from '../../../lib/kernel/ids.ts';
 import type { PeerResponse } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import { collect, type FanOutOptions } from '../../core/routing/fan-out.ts';
 import type { TlsHealth } from '../admin/admin-service.ts';
@@ -27,8 +25,6 @@ export interface AuthQuery {
 }
 
 const TLS_MODES = ['off', 'prefer', 'require'] as const;
-/** A call that every release serves, and whose response shows the node's supported version. */
-const VERSION_PROBE = { case: 'probeReplica', value: { shardId: PROPHET_SHARD } } as const;
 
 export class AuthReports {
   readonly #options: AuthReportsOptions;
@@ -62,30 +58,11 @@ export class AuthReports {
       this.local(query),
       collect(this.#options, { nodes, request, deadline, read: readReport }),
     ]);
-    // A rejected handshake is UNSUPPORTED too, so only a second call proves an older release.
-    const probe = { nodes: others.unsupported, request: VERSION_PROBE, deadline, read: readOlder };
-    const { reports: older } = await collect(this.#options, probe);
     return {
-      nodes: [own, ...others.reports, ...older].sort((a, b) => (a.name < b.name ? -1 : 1)),
-      unreachable: others.unreachable.filter((name) => !older.some((node) => node.name === name)),
+      nodes: [own, ...others.reports].sort((a, b) => (a.name < b.name ? -1 : 1)),
+      unreachable: others.unreachable,
     };
   }
-}
-
-function readOlder(
-  response: PeerResponse['response'],
-  { name }: MemberAddress,
-): NodeAuthStatus | undefined {
-  const isOlder =
-    response.case === 'probeReplica' && response.value.supportedVersion < AUTH_VERSION;
-  if (!isOlder) return undefined;
-  return {
-    name,
-    authEnabled: false,
-    tlsMode: 'unknown',
-    isUnprotected: false,
-    revision: undefined,
-  };
 }
 
 function readReport(

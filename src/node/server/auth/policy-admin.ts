@@ -12,8 +12,6 @@ import type {
   TokenRequest,
 } from '../../../lib/auth/policy-service.ts';
 import { createTokenSecret, hashToken } from '../../../lib/auth/token-secret.ts';
-import { AUTH_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
-import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { ignoreCallFailure, REPORT_TIMEOUT_MS } from '../../core/routing/fan-out.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { failWithoutQuorum, type MajorityWatch } from '../admin/prophet-majority.ts';
@@ -53,9 +51,7 @@ export class PolicyAdmin implements PolicyService {
 
   async change(change: PolicyChange, context: PolicyContext): Promise<ChangeResult> {
     checkChange(change);
-    const { revision, nodes } = await this.#writer
-      .commit(change, context)
-      .catch((error: unknown) => this.#explain(error, context));
+    const { revision, nodes } = await this.#writer.commit(change, context);
     const query = { minRevision: revision, deadline: this.#deadline(LOAD_TIMEOUT_MS, context) };
     const { nodes: reports, unreachable } = await this.#options.reports.collect(nodes, query);
     const behind = reports.filter((node) => node.authEnabled && (node.revision ?? 0) < revision);
@@ -86,17 +82,6 @@ export class PolicyAdmin implements PolicyService {
 
   unprotect(): Promise<Unprotected> {
     return this.#options.protection.clear();
-  }
-
-  /** Names the nodes that block the cluster version, which an older Prophet member cannot do. */
-  async #explain(error: unknown, context: PolicyContext): Promise<never> {
-    if (!hasCode(error, 'UNSUPPORTED')) throw error;
-    const { nodes } = await this.status(context);
-    const older = nodes.filter(({ tlsMode }) => tlsMode === 'unknown');
-    if (older.length === 0) throw error;
-    const reasons = older.map(({ name }) => `${name} runs an older release`);
-    const text = `Cluster version ${AUTH_VERSION} is not available yet: ${reasons.join(', ')}`;
-    throw new MatrixError('PRECONDITION_FAILED', text, { cause: error });
   }
 
   #deadline(timeoutMs: number, { deadline }: PolicyContext): number {

@@ -22,7 +22,6 @@ function startCache(maxAgeMs = 10_000) {
     clock: new SimulatedClock({ scheduler }),
     observer: { ...NOOP_OBSERVER, metrics },
     prophet: {
-      cluster: () => assert.fail('The leader supports the call'),
       readPolicy: ({ minRevision }) => {
         const call = { ...Promise.withResolvers<ReadPolicyResponse>(), minRevision };
         calls.push(call);

@@ -2,9 +2,7 @@
 // `prophet/state/policy-state.ts`). A change moves to a newer base revision only after Prophet has
 // reported a conflict, when no copy of the earlier request can take effect any more.
 
-import { versionOfChange } from '../../../lib/auth/change-version.ts';
 import type { PolicyChange, PolicyContext } from '../../../lib/auth/policy-service.ts';
-import { KEYSPACE_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { type ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { generateBytes, type Random } from '../../../lib/kernel/random.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
@@ -14,7 +12,7 @@ import { failWithoutQuorum, type MajorityWatch } from '../admin/prophet-majority
 export interface PolicyWriterOptions extends MajorityWatch {
   /** Must be unpredictable, because change ids and token secrets come from it. */
   readonly random: Random;
-  readonly prophet: Pick<ProphetService, 'preparePolicyChange' | 'changePolicy' | 'cluster'>;
+  readonly prophet: Pick<ProphetService, 'preparePolicyChange' | 'changePolicy'>;
 }
 
 /** The state machine gives every copy of a request the same rejection, so none was applied. */
@@ -52,7 +50,6 @@ export class PolicyWriter {
     for (;;) {
       const prepared = prophet.preparePolicyChange({}, deadline);
       const base = await failWithoutQuorum(prepared, this.#options);
-      if (versionOfChange(change) === KEYSPACE_VERSION) await this.#requireKeyspaces(deadline);
       if (signal?.aborted === true) {
         const text = 'The caller cancelled the request';
         throw new MatrixError('CANCELLED', text, { outcome: 'not-applied' });
@@ -63,15 +60,6 @@ export class PolicyWriter {
       const response = await prophet.changePolicy(request, deadline).catch(withOutcome);
       if (response.revision !== CONFLICT) return response;
     }
-  }
-
-  /** Prophet checks this too, but a member of an older release would call the change malformed. */
-  async #requireKeyspaces(deadline: number): Promise<void> {
-    const cluster = await this.#options.prophet.cluster({}, deadline);
-    if (cluster.clusterVersion >= KEYSPACE_VERSION) return;
-    const reason = cluster.clusterVersionBlockedBy || "Prophet's leader may run an older release";
-    const text = `A keyspace permission needs cluster version ${KEYSPACE_VERSION}, which is not available yet: ${reason}`;
-    throw new MatrixError('PRECONDITION_FAILED', text);
   }
 }
 

@@ -10,13 +10,7 @@ import { numberIn } from '../../../lib/kernel/json-reader.ts';
 import { bytesToJson } from '../../../lib/wire/byte-json.ts';
 import { ENTRY_BYTES_CEILING, KEY_BODY_BYTES_MAX } from '../limits.ts';
 import { bytesFromJson } from './input/byte-text.ts';
-import {
-  allowFields,
-  flagField,
-  objectsField,
-  parseFields,
-  parseJsonObject,
-} from './input/json-body.ts';
+import { allowFields, objectsField, parseFields, parseJsonObject } from './input/json-body.ts';
 import { emptyResponse, GET, jsonResponse, POST, type Route, type RouteRequest } from './route.ts';
 import { boundOf } from './scan-routes.ts';
 
@@ -62,13 +56,11 @@ function stepsOf(service: RestoreService): readonly Step[] {
       summary: 'Closes a new cluster to clients: ?backupId= {"versionFloor":1000}',
       bodyBytesMax: 1024,
       run: (backupId, { body, context, audit }) => {
+        // `mkv` of 0.2.0 sends `hasTtls`, which has no effect.
         const json = parseFields(body, ['versionFloor', 'hasTtls']);
         const versionFloor = validated(() => numberIn(json, 'versionFloor'));
         audit({ versionFloor });
-        return service.begin(
-          { backupId, versionFloor, ...(flagField(json, 'hasTtls') && { hasTtls: true }) },
-          context,
-        );
+        return service.begin({ backupId, versionFloor }, context);
       },
     },
     {

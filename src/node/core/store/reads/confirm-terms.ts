@@ -12,8 +12,6 @@ export interface TermQuery {
 }
 
 export interface TermPeers {
-  /** False until every node supports this call. */
-  isSupported(): boolean;
   /** Resolves with one flag for each row, or rejects with a MatrixError by the deadline. */
   confirm(storeId: StoreId, query: TermQuery, deadline: number): Promise<readonly boolean[]>;
 }

@@ -48,7 +48,6 @@ async function readAll(...shards: (readonly number[])[]) {
   };
   const calls: (readonly number[])[] = [];
   const peers: ReadIndexPeers = {
-    isSupported: () => true,
     ask: (storeId, query, deadline) => {
       assert.equal(storeId, LEADER);
       calls.push(query.shardIds);

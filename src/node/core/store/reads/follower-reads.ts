@@ -62,7 +62,7 @@ export class FollowerReads {
   /** True if this follower should serve reads now. False if the leader would respond sooner. */
   mayServe(replica: Replica): boolean {
     const { clock, peers } = this.#options;
-    if (!replica.isCurrentFollower || peers?.isSupported() !== true) return false;
+    if (!replica.isCurrentFollower || peers === undefined) return false;
     const pausedUntil = this.#pausedUntil.get(replica);
     return pausedUntil === undefined || clock.now() >= pausedUntil;
   }

@@ -17,8 +17,6 @@ export interface ReadIndexQuery extends TermQuery {
 }
 
 export interface ReadIndexPeers {
-  /** False until every node supports this call. */
-  isSupported(): boolean;
   /** Resolves with one index for each row, or rejects with a MatrixError by the deadline. */
   ask(storeId: StoreId, query: ReadIndexQuery, deadline: number): Promise<readonly LogIndex[]>;
 }

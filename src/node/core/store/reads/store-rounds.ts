@@ -69,7 +69,7 @@ export class StoreRounds {
   /** Releases the reader once all entries committed so far are applied to the leader. */
   read(leader: Replica, reader: Reader): void {
     const { clock, peers, limits } = this.#options;
-    if (peers?.isSupported() !== true || this.#readers >= limits.readsMax) {
+    if (peers === undefined || this.#readers >= limits.readsMax) {
       this.#useRaft(leader, [reader]);
       return;
     }

@@ -7,13 +7,13 @@ import type { CountResult } from '../../../../lib/api/kv/kv-types.ts';
 import type { Policy } from '../../../../lib/auth/policy.ts';
 import type { PolicyService } from '../../../../lib/auth/policy-service.ts';
 import type { CallOptions } from '../../../../lib/backup/api/call-options.ts';
-import { containsTtl } from '../../../../lib/backup/api/entries.ts';
 import type {
   BeginRestore,
   RestoreService,
   RestoreStatus,
 } from '../../../../lib/backup/api/restore-service.ts';
 import { EMPTY, endsAfter, type KeyRange } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NATIVE_END } from '../../../../lib/kernel/native-range.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
@@ -26,12 +26,12 @@ import { belongsTo, isRestoring, type ShardPhase } from '../../kv/state/restore/
 import { checkBackupId, checkLoad, checkSplitKeys, checkVersionFloor } from './restore-checks.ts';
 import { RESTORE } from './restore-operation.ts';
 import type { RestoreCall, RestoreOutcome } from './restore-requests.ts';
-import { awaitRestoreVersion, type VersionWaitOptions } from './restore-version.ts';
 import { type Walk, walkShards } from './shard-walk.ts';
 
-export interface RestoreCoordinatorOptions extends VersionWaitOptions {
+export interface RestoreCoordinatorOptions {
+  readonly clock: Clock;
   readonly observer: Observer;
-  readonly prophet: Pick<ProphetService, 'cluster' | 'routes'>;
+  readonly prophet: Pick<ProphetService, 'routes'>;
   readonly router: Pick<Router, 'find' | 'attempts'>;
   readonly policyAdmin: Pick<PolicyService, 'change'>;
   readonly config: { readonly valueBytesMax: number; readonly awaitsRestore?: boolean };
@@ -45,8 +45,6 @@ const INSPECT: RestoreCall = { action: 'inspect' };
 
 export class RestoreCoordinator implements RestoreService {
   readonly #options: RestoreCoordinatorOptions;
-  /** The cluster version never decreases, so one check is enough. */
-  #supportsTtls = false;
 
   constructor(options: RestoreCoordinatorOptions) {
     this.#options = options;
@@ -65,10 +63,9 @@ export class RestoreCoordinator implements RestoreService {
   }
 
   async begin(request: BeginRestore, options: CallOptions): Promise<void> {
-    const { backupId, versionFloor, hasTtls = false } = request;
+    const { backupId, versionFloor } = request;
     checkBackupId(backupId);
     checkVersionFloor(versionFloor);
-    await awaitRestoreVersion(this.#options, options.deadline, { hasTtls });
     const call: RestoreCall = { action: 'begin', backupId, versionFloor };
     // Inspect all shards first, so that a cluster in use never rejects clients, even briefly.
     await this.#rejectIfWritten(await this.#walk(INSPECT, options), options);
@@ -97,11 +94,6 @@ export class RestoreCoordinator implements RestoreService {
   async load(backupId: string, entries: Uint8Array, options: CallOptions): Promise<void> {
     checkBackupId(backupId);
     checkLoad(entries, this.#options.config.valueBytesMax);
-    // A replica of an older release could not apply such entries.
-    if (!this.#supportsTtls && containsTtl(entries)) {
-      await awaitRestoreVersion(this.#options, options.deadline, { hasTtls: true });
-      this.#supportsTtls = true;
-    }
     for (let rest = entries; rest.length > 0;) {
       const key = firstKeyOf(rest);
       const route = await this.#options.router.find(key, options.deadline);
@@ -205,15 +197,8 @@ export class RestoreCoordinator implements RestoreService {
     });
   }
 
-  async #send(key: Uint8Array, { call, options }: Sent<RestoreCall>): Promise<RestoreOutcome> {
-    try {
-      return await this.#options.router.attempts(RESTORE, { key, call }, options).run();
-    } catch (error) {
-      if (!(error instanceof MatrixError) || error.code !== 'UNSUPPORTED') throw error;
-      // A store of an older release does not know the call. Prophet can name that store.
-      await awaitRestoreVersion(this.#options, this.#options.clock.now() + REPORT_TIMEOUT_MS);
-      throw error;
-    }
+  #send(key: Uint8Array, { call, options }: Sent<RestoreCall>): Promise<RestoreOutcome> {
+    return this.#options.router.attempts(RESTORE, { key, call }, options).run();
   }
 }
 

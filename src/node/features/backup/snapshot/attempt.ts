@@ -63,8 +63,8 @@ const PIN_MS = 250;
 /** The attempt continues after the pause has ended, because an idle shard stays unchanged. */
 const OVERTIME_MS = 5000;
 const FAILURES_NAMED_MAX = 3;
-/** These end the attempt: an old release, a restore, too many shards. Others affect one store. */
-const FATAL_CODES: readonly ErrorCode[] = ['UNSUPPORTED', 'PRECONDITION_FAILED', 'TOO_LARGE'];
+/** These end the attempt: a restore, or too many shards. Others affect one store. */
+const FATAL_CODES: readonly ErrorCode[] = ['PRECONDITION_FAILED', 'TOO_LARGE'];
 
 export class Attempt {
   readonly #options: AttemptOptions;

@@ -158,10 +158,6 @@ export class ClusterSnapshotCoordinator implements ClusterSnapshotService {
 }
 
 function explained(error: MatrixError): MatrixError {
-  if (error.code === 'UNSUPPORTED') {
-    const text = 'Cannot take a snapshot: a node runs an older release; upgrade all nodes first';
-    return new MatrixError('PRECONDITION_FAILED', text, { cause: error });
-  }
   if (error.code !== 'TIMEOUT') return error;
   // Only calls to Prophet time out, and they change nothing.
   return new MatrixError('UNAVAILABLE', `Cannot take a snapshot: ${error.text}`, { cause: error });
