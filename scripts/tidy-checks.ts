@@ -2,7 +2,7 @@
 // rather than the file that it resolves to, and it neither wraps nor reads comments.
 
 import { posix } from 'node:path';
-import { ALLOWED_IMPORTS, BELOW_CORE, CORE, ENTRY_POINTS } from './tidy-rules.ts';
+import { ALLOWED_IMPORTS, BELOW_CORE, CORE, ENTRY_POINTS, IMPORTERS } from './tidy-rules.ts';
 
 export interface SourceFile {
   /** Relative to the repository, with forward slashes. */
@@ -68,6 +68,10 @@ function checkImport({ from, to }: Import): readonly string[] {
   if (to.includes('/testing/')) return [`src/${from}: ${to} is test code and is not shipped`];
   if (CORE.includes(importer) && ![...CORE, ...BELOW_CORE].includes(imported)) {
     return [`src/${from}: the core must not import the feature ${to}`];
+  }
+  const importers = IMPORTERS[posix.dirname(to)];
+  if (importers?.includes(from) === false && posix.dirname(from) !== posix.dirname(to)) {
+    return [`src/${from}: only ${importers.join(' and ')} may import ${to}`];
   }
   const allowed = ALLOWED_IMPORTS[importer] ?? [];
   if (imported === importer || allowed.includes(to)) return [];

@@ -361,3 +361,11 @@ export const ENTRY_POINTS: Readonly<Record<string, readonly string[]>> = {
     'checksum.ts',
   ],
 };
+
+/** Only these files may import from a folder. Code for old disks runs only when they are opened. */
+export const IMPORTERS: Readonly<Record<string, readonly string[]>> = {
+  'node/core/storage/upgrade': [
+    'node/core/storage/open-storage.ts',
+    'node/core/storage/level-db/open-database.ts',
+  ],
+};

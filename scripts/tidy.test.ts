@@ -44,6 +44,7 @@ for (const [path, specifier, expected] of [
   ['src/node/wiring/node.ts', '../../../scripts/tidy.ts', /wiring must not import \.\.\/scripts/],
   ['src/node/core/store/a.ts', '../raft/leader.ts', /leader\.ts is internal to node\/core\/raft/],
   ['src/node/core/storage/a.ts', './testing/memory-engine.ts', /is test code/],
+  ['src/node/core/storage/a.ts', './upgrade/order-marker.ts', /only .* may import/],
 ] as const) {
   test(`${path} must not import ${specifier}`, () => {
     assertRejected(path, `import {\n  a,\n} from '${specifier}';\n`, expected);

@@ -18,11 +18,12 @@ import { type SpareBytes, spareBytesOf } from './engine-snapshot-space.ts';
 import { unlessMissing, writeDurably } from './files.ts';
 import { identKey } from './keys.ts';
 import { LevelEngine, type LevelEngineOptions, tuningFor } from './level-engine.ts';
-import { upgradedAt } from './level-files/order-marker.ts';
 import { LoggedEngine } from './logged-engine/logged-engine.ts';
 import { lossRecord } from './loss-record.ts';
 import { openLogFiles } from './segment-log/log-files.ts';
 import { trimLogFiles } from './segment-log/trim-log-files.ts';
+import { oldWriteCount } from './upgrade/old-write-count.ts';
+import { upgradedAt } from './upgrade/order-marker.ts';
 import { WriteCounterFile } from './write-counter.ts';
 
 /**
@@ -77,7 +78,11 @@ export async function openStorage(options: StorageOptions): Promise<Engine> {
       limits: blobLimitsFor(capacityBytes),
     });
     opened.unshift(database);
-    const writeCounter = await WriteCounterFile.open(directory, clock);
+    const writeCounter = await WriteCounterFile.open(
+      directory,
+      clock,
+      await oldWriteCount(directory),
+    );
     opened.unshift(writeCounter);
     const files = await openLogFiles(directory);
     opened.unshift(files);

@@ -11,13 +11,7 @@ import { CorruptionError } from '../../../lib/kernel/corruption.ts';
 import { checksummedRecord, readRecord } from './checksum.ts';
 
 const NAME = 'TALLY-2';
-/**
- * The file of storage format 1, which counted only database writes. It is never updated. Otherwise
- * an old release would find writes missing and record a loss before it notices that the format is
- * too new for it.
- */
-const NAME_OF_FORMAT_1 = 'TALLY';
-const KEY = Buffer.from(NAME_OF_FORMAT_1);
+const KEY = Buffer.from('TALLY');
 const SLOT_BYTES = 64;
 /** Checksum, version and number. */
 const RECORD_BYTES = 13;
@@ -52,12 +46,11 @@ export class WriteCounterFile {
     this.#slot = slots[0] < slots[1] ? 0 : 1;
   }
 
-  /** A new file continues from the count of format 1, or from 0. */
-  static async open(directory: string, clock: Clock): Promise<WriteCounterFile> {
+  /** A new file starts at `firstCount`. */
+  static async open(directory: string, clock: Clock, firstCount = 0): Promise<WriteCounterFile> {
     const handle = await openSlots(join(directory, NAME));
-    const slots = [await readSlot(handle, 0), await readSlot(handle, 1)] as const;
-    if (Math.max(...slots) > 0) return new WriteCounterFile(clock, handle, slots);
-    return new WriteCounterFile(clock, handle, [await countOfFormat1(directory), 0]);
+    const slots = await readSlots(handle);
+    return new WriteCounterFile(clock, handle, Math.max(...slots) > 0 ? slots : [firstCount, 0]);
   }
 
   /** The highest count noted so far. */
@@ -104,22 +97,16 @@ async function openSlots(path: string): Promise<FileHandle> {
   return handle;
 }
 
-async function countOfFormat1(directory: string): Promise<number> {
-  const file = await open(join(directory, NAME_OF_FORMAT_1), 'r').catch(() => undefined);
-  if (file === undefined) return 0;
-  try {
-    return Math.max(await readSlot(file, 0), await readSlot(file, 1));
-  } finally {
-    await file.close();
-  }
-}
-
 async function writeSlot(
   handle: FileHandle,
   { slot, count }: { readonly slot: 0 | 1; readonly count: number },
 ): Promise<void> {
   const record = checksummedRecord(RECORD_VERSION, KEY, new ByteWriter(8).u64(count).finish());
   await handle.write(record, 0, RECORD_BYTES, slot * SLOT_BYTES);
+}
+
+export async function readSlots(handle: FileHandle): Promise<readonly [number, number]> {
+  return [await readSlot(handle, 0), await readSlot(handle, 1)];
 }
 
 async function readSlot(handle: FileHandle, slot: 0 | 1): Promise<number> {

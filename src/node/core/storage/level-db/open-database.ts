@@ -14,8 +14,8 @@ import { type DatabaseFiles, findFiles } from '../level-files/database-files.ts'
 import { leftoversOfFirstStart } from '../level-files/first-start.ts';
 import { keepInfoLogs } from '../level-files/info-log.ts';
 import { inspectFiles } from '../level-files/inspection.ts';
-import { findRepairs } from '../level-files/misordered-keys.ts';
-import { isMarkedOrdered, markOrdered, markUpgraded } from '../level-files/order-marker.ts';
+import { findRepairs } from '../upgrade/misordered-keys.ts';
+import { isMarkedOrdered, markOrdered, markUpgraded } from '../upgrade/order-marker.ts';
 import { LevelDatabase, type LevelDatabaseOptions } from './level-database.ts';
 
 export interface OpenOptions extends LevelDatabaseOptions {

@@ -3,7 +3,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { unlessMissing, writeDurably } from '../files.ts';
-import { currentManifest, type DatabaseFiles } from './database-files.ts';
+import { currentManifest, type DatabaseFiles } from '../level-files/database-files.ts';
 
 /**
  * Names the manifest that is known to be in order. LevelDB starts a new manifest whenever it is

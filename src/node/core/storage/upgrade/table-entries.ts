@@ -1,7 +1,12 @@
 // Streams every version of every key in a sequence of LevelDB tables.
 
-import { type DatabaseFiles, errorWithFileName, fileName, openTable } from './database-files.ts';
-import type { Table } from './manifest.ts';
+import {
+  type DatabaseFiles,
+  errorWithFileName,
+  fileName,
+  openTable,
+} from '../level-files/database-files.ts';
+import type { Table } from '../level-files/manifest.ts';
 import {
   type BlockEntry,
   entriesOf,
@@ -9,8 +14,8 @@ import {
   readFooter,
   readIndex,
   readStoredBlocks,
-} from './table-format.ts';
-import { TYPE_VALUE } from './write-batch.ts';
+} from '../level-files/table-format.ts';
+import { TYPE_VALUE } from '../level-files/write-batch.ts';
 
 export interface Version {
   /** One character per byte. */

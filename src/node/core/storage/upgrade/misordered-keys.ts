@@ -10,9 +10,9 @@ import { join } from 'node:path';
 import { DecodeError } from '../../../../lib/kernel/byte-codec.ts';
 import { mapKeyBytes } from '../../../../lib/kernel/bytes.ts';
 import type { WriteOperation } from '../engine.ts';
-import { type DatabaseFiles, recordsOf } from './database-files.ts';
+import { type DatabaseFiles, recordsOf } from '../level-files/database-files.ts';
+import { keysOf } from '../level-files/write-batch.ts';
 import { blocksOf, inKeyOrder, type Version } from './table-entries.ts';
-import { keysOf } from './write-batch.ts';
 
 /** The writes that put the newest version of each misordered key on top. Reads all tables. */
 export async function findRepairs(files: DatabaseFiles): Promise<WriteOperation[]> {
