@@ -34,7 +34,7 @@ info:
 
     **Bytes in JSON** are written as text if they are valid UTF-8. Otherwise the enclosing object has
     `"encoding":"base64"`, and all its byte strings are in base64. A JSON request body must be UTF-8, with or
-    without a byte-order mark, or UTF-16 with one.
+    without a byte-order mark.
 servers:
   - url: http://127.0.0.1:8080
 security:

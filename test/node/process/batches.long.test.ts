@@ -46,13 +46,11 @@ test('batches across shards', async (t) => {
     }
   });
 
-  await t.test('mkv batch reads UTF-8 and UTF-16 with a byte-order mark', async () => {
-    for (const encoding of ['utf8', 'utf16le'] as const) {
-      const json = JSON.stringify({ writes: writesOf(`é ${encoding}`, 'absent') });
-      const { code, output } = await runBatch(Buffer.from(`\uFEFF${json}\r\n`, encoding));
-      assert.match(`${code} ${output}`, /^0 OK, version \d+\n$/);
-      assert.equal(await read('z'), `é ${encoding}`);
-    }
+  await t.test('mkv batch reads UTF-8 with a byte-order mark', async () => {
+    const json = JSON.stringify({ writes: writesOf('é', 'absent') });
+    const { code, output } = await runBatch(`\uFEFF${json}\r\n`);
+    assert.match(`${code} ${output}`, /^0 OK, version \d+\n$/);
+    assert.equal(await read('z'), 'é');
   });
 
   await t.test('mkv batch names the failed condition, and the fault of a file', async () => {
@@ -60,6 +58,6 @@ test('batches across shards', async (t) => {
     assert.match(`${rejected.code} ${rejected.output}`, /^1 .*precondition of write 2 failed/);
     const invalid = await runBatch('{"writes":[{"type":"put","key":"a","value":"4","iff":1}]}');
     assert.match(`${invalid.code} ${invalid.output}`, /^2 .*batch\.json: Write 1 .*"iff"/);
-    assert.equal(await read('a'), 'é utf16le');
+    assert.equal(await read('a'), 'é');
   });
 });

@@ -1,14 +1,15 @@
 // Validates JSON request bodies. A body that does not have the expected form is rejected before it
 // has any effect. The original MatrixKV wrote the key "" when it could not parse a body.
 
-import { isUtf8 } from 'node:buffer';
-import { view } from '../../../../lib/kernel/bytes.ts';
 import { messageOf } from '../../../../lib/kernel/error-text.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../../lib/kernel/json-reader.ts';
 import { type JsonLimits, limitJson } from './json-limits.ts';
 
-const BYTE_ORDER_MARK = '\uFEFF';
+/** Removes a byte-order mark, which Windows PowerShell writes. */
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
+const NOT_UTF8 =
+  'Body is not UTF-8: send it as UTF-8, or write binary keys and values to /v1/kv/{key}';
 
 export function parseJsonObject(body: Uint8Array, limits: JsonLimits = {}): JsonObject {
   const text = textOf(body);
@@ -93,40 +94,14 @@ function fieldOf(object: JsonObject, name: string): unknown {
   return object[name];
 }
 
-/**
- * JSON is UTF-8 (RFC 8259, 8.1), but Windows PowerShell writes a byte-order mark, and UTF-16 by
- * default. Both are accepted, because the mark identifies the encoding. Other encodings are
- * rejected with a hint, because a wrong guess would write the wrong key.
- */
+/** JSON is UTF-8 (RFC 8259, 8.1). */
 function textOf(body: Uint8Array): string {
-  const [first, second, third, fourth] = body;
-  // JSON in UTF-8 has no zero bytes, and starts with an ASCII character.
-  if ((first === 0 && second === 0) || (third === 0 && fourth === 0)) {
-    throw invalid('Body is UTF-32, but JSON must be UTF-8');
-  }
-  if (first === 0xff && second === 0xfe) return decodeUtf16(body, 'utf-16le');
-  if (first === 0xfe && second === 0xff) return decodeUtf16(body, 'utf-16be');
-  if (first === 0 || second === 0) {
-    throw invalid('Body is UTF-16 without a byte-order mark, but JSON must be UTF-8');
-  }
-  if (first === 0x1f && second === 0x8b) {
-    throw invalid('Body is compressed with gzip, which is not supported');
-  }
-  if (!isUtf8(body)) {
-    // Probably a Windows code page, or binary data.
-    throw invalid(
-      'Body is not UTF-8: encode it as UTF-8, or write binary keys and values to /v1/kv/{key}',
-    );
-  }
-  const text = view(body).toString('utf8');
-  return text.startsWith(BYTE_ORDER_MARK) ? text.slice(BYTE_ORDER_MARK.length) : text;
-}
-
-function decodeUtf16(body: Uint8Array, encoding: 'utf-16le' | 'utf-16be'): string {
+  // ASCII text in UTF-16 or UTF-32 is valid UTF-8 too, but JSON has no zero bytes.
+  if (body[0] === 0 || body[1] === 0) throw invalid(NOT_UTF8);
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(body);
-  } catch (error) {
-    throw new MatrixError('INVALID_ARGUMENT', 'Body is invalid UTF-16', { cause: error });
+    return UTF8.decode(body);
+  } catch (cause) {
+    throw new MatrixError('INVALID_ARGUMENT', NOT_UTF8, { cause });
   }
 }
 
