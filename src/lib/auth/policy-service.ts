@@ -29,7 +29,7 @@ export type PolicyChange =
   | { readonly type: 'delete-role' | 'delete-user'; readonly name: string }
   | { readonly type: 'create-token'; readonly token: TokenRecord }
   | { readonly type: 'delete-token'; readonly id: string }
-  /** Adds the items of a backup's policy, or only cutoffs. Needs cluster version 4. */
+  /** Adds the items of a backup's policy, or only cutoffs. */
   | ({ readonly type: 'merge' } & Omit<Policy, 'revision'>);
 
 export interface TokenRequest {

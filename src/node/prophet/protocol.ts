@@ -27,7 +27,7 @@ export interface StoreDescriptor {
 }
 
 export interface RegisteredStore extends StoreDescriptor {
-  /** The last registered incarnation, or 0 from a Prophet of an older release. */
+  /** The last registered incarnation. */
   readonly incarnation: number;
 }
 
@@ -214,7 +214,7 @@ export type StoreStatus = Store & StoreDescriptor;
 
 export interface StoresResponse {
   readonly stores: readonly StoreStatus[];
-  /** See instance-id.ts. An older release omits it. */
+  /** See instance-id.ts. */
   readonly instanceId?: string;
 }
 

@@ -31,7 +31,7 @@ export function requestLimitsOf(settings: GivenLimits = {}): RequestLimits {
   };
 }
 
-/** Omits the defaults, because a release before cluster version 14 rejects these fields. */
+/** The limits that differ from the defaults. */
 export function raisedLimitsOf(settings: GivenLimits): Partial<RequestLimits> {
   const { maxRequestBytes, maxTxnOps } = requestLimitsOf(settings);
   return {

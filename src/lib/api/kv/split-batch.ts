@@ -1,6 +1,6 @@
 // Sends writes that need not be atomic in as few batches as the cluster accepts. A batch may be
-// too large, or span shards below cluster version 5, so a rejected batch is split in half and
-// retried. That finds the limit in a few steps, and the rejection of a single write is final.
+// too large or have an invalid write, so a rejected batch is split in half and retried. That finds
+// the cause in a few steps, and the rejection of a single write is final.
 
 import { MatrixError } from '../../kernel/errors.ts';
 
@@ -20,7 +20,7 @@ export async function sendSplitting<Write>(
 }
 
 /**
- * Whether the batch spans shards or is too large. After a lost attempt, the same rejection arrives
+ * Whether the batch is invalid or too large. After a lost attempt, the same rejection arrives
  * as OUTCOME_UNKNOWN, but it still proves that no attempt was applied (ADR 0020).
  */
 function isTooMuch(error: unknown): boolean {

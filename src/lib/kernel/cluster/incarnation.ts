@@ -15,7 +15,7 @@ const FORGOTTEN_MAX = 1_000_000;
 
 export interface Start {
   readonly incarnation: number;
-  /** The most recent earlier incarnations, newest first. Older releases did not record them. */
+  /** The most recent earlier incarnations, newest first. */
   readonly earlier: readonly number[];
   /** This start was rejected, so the next start does not list it as a predecessor. */
   readonly isVoid?: boolean;
@@ -24,7 +24,7 @@ export interface Start {
 /** The state of an unused data directory. */
 export const NEVER_STARTED: Start = { incarnation: 0, earlier: [] };
 
-/** Returns the next start. Its incarnation exceeds the small numbers that older releases used. */
+/** Returns the next start. Its incarnation exceeds the small numbers that old disks may have. */
 export function nextStart({ incarnation, earlier, isVoid }: Start, random: Random): Start {
   const count = Math.floor(incarnation / RANDOM_RANGE) + 1;
   const last = incarnation === 0 || isVoid === true ? [] : [incarnation];

@@ -75,7 +75,7 @@ export function toPutRequest(write: PutFields): PutRequestInit {
   return { key, value, precondition: toPrecondition(precondition), ttlMs, lease: id, keepTtl };
 }
 
-/** Picks the oneof case. Older nodes reject an unknown case, but ignore unknown `put` fields. */
+/** Picks the oneof case, of which the protocol has one for each kind of lifetime. */
 export function putCaseOf({ ttlMs, lease, keepTtl }: Lifetime): PutCase {
   if (keepTtl === true) return 'keepingPut';
   return ttlMs === undefined && lease === undefined ? 'put' : 'expiringPut';

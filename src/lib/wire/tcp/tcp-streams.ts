@@ -1,6 +1,6 @@
 // Dials and accepts streams of the native protocol, one per TCP connection. The dialing side sends
 // a preface and then waits for the same preface in response. Any other response suggests a
-// gRPC-only peer: a node of an older release, or an HTTP/2 proxy, which rejects an unknown preface
+// gRPC-only peer: an HTTP/2 proxy, which rejects an unknown preface
 // (RFC 9113, 3.4). No message has been sent at that point, so the stream is reopened over gRPC.
 // Callers never have to remember which protocol a peer supports.
 

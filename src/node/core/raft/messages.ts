@@ -41,7 +41,7 @@ interface Header {
   readonly term: Term;
 }
 
-/** A follower's status, sent with every response to its leader. Older releases omit it. */
+/** A follower's status, sent with every response to its leader. */
 export interface FollowerReport {
   /** Set while the follower applies entries more slowly than they commit. */
   readonly backlog?: Backlog;

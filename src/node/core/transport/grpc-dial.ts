@@ -1,5 +1,5 @@
 // Dials the peer service over gRPC. This file is imported on demand, because grpc-js takes memory
-// and is needed only to reach a node of the first release.
+// and is needed only to reach a node behind a proxy.
 
 import {
   type ExchangeRequestInit,

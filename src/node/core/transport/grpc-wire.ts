@@ -1,4 +1,4 @@
-// Streams over gRPC, for nodes of older releases and for gRPC clients (`tcp-wire.ts` has the faster
+// Streams over gRPC, for nodes behind proxies and for gRPC clients (`tcp-wire.ts` has the faster
 // native protocol). The peer service is available only on the peer port. The client services are
 // available on both ports. A caller that can reach only the client port cannot act as a peer.
 

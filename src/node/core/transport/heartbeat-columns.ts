@@ -121,7 +121,6 @@ function readMessage(wire: Heartbeats, row: number): HeartbeatRequest | Heartbea
     term: checkedInteger(wire.term[row]),
   };
   const readSequence = checkedInteger(wire.readSequence[row]);
-  // A column that older nodes do not send.
   const sleep = wire.sleep[row] === true;
   if (wire.isResponse[row] === true) {
     const response = { type: 'heartbeat-response', ...sender, readSequence } as const;

@@ -6,7 +6,7 @@
 // 1. `send` or `call` picks a `PeerLane`, which owns a connection and a queue.
 // 2. Everything queued in one event-loop tick is sent as one frame (`PeerLane.#writeFrame`). An
 //    urgent envelope does not wait for the end of the tick.
-// 3. The `Wire` carries the frame: over TCP, over gRPC to older nodes, or in memory in the
+// 3. The `Wire` carries the frame: over TCP, over gRPC behind a proxy, or in memory in the
 //    simulator.
 // 4. On the other node, an `AcceptedLink` verifies sender and recipient and calls the handlers.
 // 5. The response to a call returns to the `PeerLane` in a frame on the same stream.

@@ -1,5 +1,5 @@
 // A node's production wire. It speaks the native protocol, with one connection per stream, and
-// falls back to gRPC for older nodes and for gRPC clients. The peer port detects the protocol from
+// falls back to gRPC for proxies and for gRPC clients. The peer port detects the protocol from
 // the first bytes of a connection. Clients may connect there too, or to the client port, which
 // passes its connections to this wire. A caller that can reach only the client port cannot act as a
 // peer.

@@ -43,7 +43,7 @@ export interface CatalogLeaderOptions {
 
 export class CatalogLeader {
   readonly #options: CatalogLeaderOptions;
-  /** When this term's first report or give-up came. No store reports before cluster version 16. */
+  /** When this term's first report or give-up came. */
   #startedAt: number | undefined;
   /** When a replica of each shard last reported a leader. */
   readonly #ledAt = new Map<ShardId, number>();

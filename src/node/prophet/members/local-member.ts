@@ -21,7 +21,6 @@ export interface VersionReport {
   readonly supportedVersion: number;
   /** The cluster version in the node's data directory. A release without it cannot start there. */
   readonly clusterVersion: number;
-  /** Absent if the node runs an older release. */
   readonly clusterOptions?: ClusterOptions;
 }
 

@@ -103,7 +103,7 @@ export class MemberOptions {
       .join(', ');
   }
 
-  /** Each member's value of the option. Undefined if it is unreachable or of an older release. */
+  /** Each member's value of the option. Undefined if it is unreachable. */
   #values(option: string): ReadonlyMap<string, string | undefined> {
     const { config, local } = this.#options;
     const reportOf = (name: string): ClusterOptions | undefined =>

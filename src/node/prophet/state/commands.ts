@@ -47,14 +47,10 @@ export type Command =
   | { readonly type: 'put-config'; readonly clusterId: string; readonly maxReplicas: number }
   | { readonly type: 'claim-member'; readonly name: string; readonly nonce: Uint8Array }
   | ({ readonly type: 'recover' } & RecoveryDecision)
-  // These commands require cluster version 2.
   | { readonly type: 'raise-version'; readonly version: number }
   | { readonly type: 'put-membership'; readonly membership: Membership }
-  // This command requires cluster version 3.
   | ({ readonly type: 'change-policy' } & ChangePolicyRequest)
-  // This command requires cluster version 7.
   | { readonly type: 'delete-shards'; readonly shardIds: readonly ShardId[] }
-  // These commands require cluster version 16.
   | ({ readonly type: 'add-keyspace' } & KeyspacePlacement)
   | ({ readonly type: 'drop-keyspace' } & DroppedShard);
 

@@ -50,15 +50,14 @@ export const RECORD_KINDS = {
   store: 2,
   shard: 3,
   member: 4,
-  // These records require cluster version 2.
   version: 5,
   membership: 6,
-  // These require cluster version 3, and are defined in policy-records.ts.
+  // These are defined in policy-records.ts.
   policyRevision: 7,
   role: 8,
   user: 9,
   token: 10,
-  // This requires cluster version 16, and is defined in catalog-state.ts.
+  // This is defined in catalog-state.ts.
   droppedShard: 11,
   // This requires cluster version 18, and is defined in policy-records.ts.
   cutoff: 12,

@@ -69,7 +69,7 @@ export interface NodeStats {
 
 export interface ClusterStats {
   readonly nodes: readonly NodeStats[];
-  /** The nodes that did not respond, or that run a release without statistics. */
+  /** The nodes that did not respond. */
   readonly unreachable: readonly string[];
 }
 

@@ -10,7 +10,7 @@ const RETRY_AFTER_MS = 1000;
 const DELAY_MS = 50;
 const NAMES = { disk: 'disk', memory: 'index memory' } as const;
 
-/** Uses DISK_FULL for memory too, because routers and clients of all releases handle that code. */
+/** Uses DISK_FULL for memory too, because routers and clients handle that code. */
 export function fullError(
   { metrics }: Observer,
   reason: 'disk-full' | 'disk-share' | 'memory-full',

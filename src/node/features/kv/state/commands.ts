@@ -2,9 +2,7 @@
 // a version byte and a kind byte.
 //
 // A replica that does not know a kind returns `bad-command` while the others apply it, and so
-// diverges. One release must therefore learn to decode a new kind before the next may propose it.
-// All releases know the commands in this file, except that a check needs cluster version 5, a put
-// with a TTL or a lease version 6, and the kinds from 20 version 10.
+// diverges. A new kind therefore needs a new cluster version (ADR 0040).
 //
 // A command carries everything needed to apply it: the generation it was addressed to, and the
 // session stamp that makes it exactly-once (ADR 0005). `decodeCommand` validates all input.

@@ -1,5 +1,5 @@
 // One step of a range deletion. Applying an entry cannot wait for a scan, so the leader lists the
-// keys. It adds their sizes, which saves every replica a read of each key. Needs cluster version 7.
+// keys. It adds their sizes, which saves every replica a read of each key.
 
 import { ByteReader, DecodeError } from '../../../../lib/kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../../lib/kernel/bytes.ts';

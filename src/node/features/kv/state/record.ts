@@ -18,10 +18,10 @@ export interface StoredValue extends StoredLifetime {
 }
 
 const RECORD_VERSION = 1;
-/** The flags need cluster version 6. A deadline follows the version. */
+/** A deadline follows the version. */
 const HAS_DEADLINE = 1;
 const IS_LEASED = 2;
-/** Needs cluster version 10. The bound version follows the version. */
+/** The bound version follows the version. */
 const KEEPS_LEASE = 3;
 const HEADER_BYTES = 9;
 const EXTRA_BYTES = 8;

@@ -13,8 +13,8 @@ export interface ShardSize {
 }
 
 /**
- * An `estimated` size stops at zero, as it does before cluster version 7. A `counting` one can be
- * negative, so that its error stays the same while the leader scans.
+ * An `estimated` size stops at zero. A `counting` one can be negative, so that its error stays
+ * the same while the leader scans.
  */
 export type Accuracy = 'estimated' | 'counting' | 'exact';
 

@@ -20,7 +20,7 @@ export class PriorityClock {
     return Math.floor(this.#clock.now() + this.#offsetMs);
   }
 
-  /** Advances the clock to another node's time if that is later. Older releases send 0. */
+  /** Advances the clock to another node's time if that is later. */
   observe(time: number): void {
     if (time <= TIME_MAX) this.#offsetMs = Math.max(this.#offsetMs, time - this.#clock.now());
   }

@@ -98,18 +98,16 @@ export interface KeyspaceRequest {
     | { case: 'range'; value: KeyspaceRange }
     | { case: 'history'; value: KeyspaceHistory }
     | { case: 'lease'; value: LeaseTimeToLiveRequest }
-    /** False asks only for `lease_ids`. An earlier release responds with `leases` all the same. */
+    /** False asks only for `lease_ids`. */
     | { case: 'leases'; value: boolean }
     /**
      * Describes the shard, even if it belongs to another keyspace. False is a probe, which does not
-     * wait for commands that are being applied. An earlier release waits all the same.
+     * wait for commands that are being applied.
      */
     | { case: 'describe'; value: boolean }
     /** Gives the keyspace a shard of its own. */
     | { case: 'split'; value: boolean }
-    /** Needs cluster version 15. */
     | { case: 'group'; value: KeyspaceWriteGroup }
-    /** Needs cluster version 16. */
     | { case: 'loaded'; value: KeyspaceLoadedRange }
     /** Reads the KeyspaceAuth, unless it has this tag. */
     | { case: 'auth'; value: number }
@@ -647,12 +645,12 @@ export interface KeyspaceRange {
   isRestarted: boolean;
   /**
    * Identifies the response, for which the leader keeps the history until its last page. With 0,
-   * as from an earlier release, it is kept for a minute after each other page.
+   * it is kept for a minute after each other page.
    */
   reader: number;
   /** The oldest revision of the response, if it has further lists. */
   neededRevision: number;
-  /** Asks for a smaller page, unless it is 0. An earlier release ignores it. */
+  /** Asks for a smaller page, unless it is 0. */
   pageBytes: number;
 }
 
@@ -782,7 +780,7 @@ export interface KeyspaceRangePage {
   count: number;
   more: boolean;
   totalBytes: number;
-  /** What the keys take in a RangeResponse. A leader before cluster version 12 does not report it. */
+  /** What the keys take in a RangeResponse. */
   encodedBytes: number;
 }
 
@@ -924,7 +922,7 @@ export interface KeyspaceHistoryPage {
   next: KeyspacePosition | undefined;
   /** Set instead of the others if the history no longer reaches back that far. */
   compacted: number;
-  /** The id of the epoch of the last revision to read, or "forgotten". Empty from an earlier release. */
+  /** The id of the epoch of the last revision to read, or "forgotten". Empty from release 0.2.0. */
   epoch: string;
 }
 
@@ -1026,7 +1024,7 @@ export interface KeyspaceDescription {
   largestPutBytes: number;
   /** The keyspace rejects puts, for whatever reason. This is etcd's alarm NOSPACE. */
   isFull: boolean;
-  /** The limits that it has reached. An earlier release omits this field and the next. */
+  /** The limits that it has reached. */
   full: string[];
   indexBytes: number | undefined;
   /** Those of `state.spare`. */
@@ -1382,39 +1380,34 @@ export interface KeyspaceCommand {
     | { case: 'delete'; value: boolean }
     /** Deletes these leases and some keys of a deleted keyspace. */
     | { case: 'purge'; value: KeyspaceLeases }
-    /** Continues above this revision, and compacts all earlier ones. It needs cluster version 12. */
+    /** Continues above this revision, and compacts all earlier ones. */
     | { case: 'skipTo'; value: number }
     /**
-     * Like `delete`, if the keyspace is loading from this source. It needs cluster version 12.
+     * Like `delete`, if the keyspace is loading from this source.
      * In an open keyspace, it gives up the replacement.
      */
     | { case: 'discard'; value: string }
-    /** Begins or resumes a replacement. It needs cluster version 16, like the next one. */
+    /** Begins or resumes a replacement. */
     | { case: 'replace'; value: KeyspaceReplace }
     /** Like `purge`, for a spare content that has no source. */
     | { case: 'purgeSpare'; value: KeyspaceLeases }
-    /** Needs cluster version 16. */
     | { case: 'amend'; value: KeyspaceAmendment }
     /**
-     * Retires the shard, if it is vacant at this revision. It needs cluster version 16, and version
-     * 18 for a shard that is still deleting.
+     * Retires the shard, if it is vacant at this revision. A shard that is still deleting needs
+     * cluster version 18.
      */
     | { case: 'retire'; value: number }
-    /** This field and the next need cluster version 17. */
     | { case: 'auth'; value: KeyspaceAuthChange }
     | { case: 'openWithAuth'; value: KeyspaceOpening }
     /** Needs cluster version 18. */
     | { case: 'inherit'; value: KeyspaceInheritance }
     | { case: undefined; value?: undefined };
   /**
-   * Set from cluster version 12 on, when every replica can apply a command in slices. A delete may
-   * then have any number of keys, and a trim may end within a revision.
+   * A delete may have any number of keys, and a trim may end within a revision. Old logs have
+   * commands without it.
    */
   isSliced: boolean;
-  /**
-   * The leader has admitted this transaction even if the keyspace is full. It needs cluster
-   * version 14.
-   */
+  /** The leader has admitted this transaction even if the keyspace is full. */
   isExempt: boolean;
   /**
    * Identifies the KeyspaceAuth by which a node has authenticated the caller. Under another one,
@@ -2682,10 +2675,10 @@ export interface KeyspaceState {
   sessionFloor: Uint8Array;
   /** The number of changes of revision `trimmed` that are deleted too. */
   trimmedChanges: number;
-  /** 0 stands for the default. Other values need cluster version 14. */
+  /** 0 stands for the default. */
   maxRequestBytes: number;
   maxTxnOps: number;
-  /** No key changes, no lease begins or ends, and nothing is compacted. It needs cluster version 16. */
+  /** No key changes, no lease begins or ends, and nothing is compacted. */
   readOnly: boolean;
   /** The generation of the records that serve, and the highest one so far (ADR 0073). */
   generation: number;

@@ -169,16 +169,13 @@ export interface PutRequest {
   key: Uint8Array;
   value: Uint8Array;
   precondition: Precondition | undefined;
-  /**
-   * The key is deleted no earlier than this long after the request, unless it is written again.
-   * Needs cluster version 6, like `lease`. A node of an older release ignores both fields.
-   */
+  /** The key is deleted no earlier than this long after the request, unless it is written again. */
   ttlMs: number | undefined;
   /** The id of a lease, whose end deletes the key unless it is written again. Excludes `ttl_ms`. */
   lease: string | undefined;
   /**
    * The key keeps its TTL or lease, and the put fails with NOT_FOUND if the key is absent. Excludes
-   * both fields above. Needs cluster version 10, and a node of an older release ignores it.
+   * both fields above.
    */
   keepTtl: boolean;
 }
@@ -770,7 +767,7 @@ export interface ReadRequest {
   keepHolds: boolean;
   /** From the transaction's first response that had one. */
   startedAt: number | undefined;
-  /** Below cluster version 13, fails at once instead of waiting briefly for it. */
+  /** Has no effect. */
   noWait: boolean;
 }
 
@@ -1238,12 +1235,12 @@ export interface BatchWrite {
     | { case: 'put'; value: PutRequest }
     | { case: 'delete'; value: DeleteRequest }
     | { case: 'check'; value: CheckRequest }
-    /** Same as `put`, but an older release rejects it, instead of ignoring its TTL or lease. */
+    /** Same as `put`, for a put with a TTL or lease. */
     | { case: 'expiringPut'; value: PutRequest }
-    /** Same as `put`, but an older release rejects it, instead of ignoring `keep_ttl`. */
+    /** Same as `put`, for a put with `keep_ttl`. */
     | { case: 'keepingPut'; value: PutRequest }
     | { case: 'increment'; value: IncrementRequest }
-    /** At most 64, in a batch that also writes. Needs cluster version 13. */
+    /** At most 64, in a batch that also writes. */
     | { case: 'checkRange'; value: RangeCheck }
     | { case: undefined; value?: undefined };
 }
@@ -1381,8 +1378,7 @@ export function readBatchWrite(
  * the state before the batch.
  */
 export interface BatchRequest {
-  /** 1 to 16,384 writes and checks, on distinct keys. More than 1,024 need cluster version 13. */
-  writes: BatchWrite[];
+  /** 1 to 16,384 writes and checks, on distinct keys. */ writes: BatchWrite[];
   /** From a ReadResponse. The batch ends the holds of that read. */
   startedAt: number | undefined;
 }
@@ -2127,7 +2123,7 @@ export function readLockHolder(
 }
 
 export interface LockWaiter {
-  /** The first 256 bytes of the value that it will hold the lock with. Empty for an older client. */
+  /** The first 256 bytes of the value that it will hold the lock with. May be empty. */
   value: Uint8Array;
 }
 
@@ -2270,7 +2266,7 @@ export interface WatchEvent {
   version: number;
   /** The put reports a key that existed, and not a change. */
   initial: boolean;
-  /** The key was deleted because its TTL or lease expired. Always false below cluster version 10. */
+  /** The key was deleted because its TTL or lease expired. */
   expired: boolean;
 }
 

@@ -186,7 +186,7 @@ export interface Operation {
     | { case: 'count'; value: CountRequest }
     | { case: 'places'; value: PlacesRequest }
     | { case: 'authenticate'; value: AuthenticateRequest }
-    /** Same as `put`, but an older release rejects it, instead of ignoring its TTL or lease. */
+    /** Same as `put`, for a put with a TTL or lease. */
     | { case: 'expiringPut'; value: PutRequest }
     | { case: 'grant'; value: GrantRequest }
     | { case: 'renew'; value: RenewRequest }
@@ -195,7 +195,7 @@ export interface Operation {
     /** Deletes and counts the first keys of the range. After UNSUPPORTED, use scans and batches. */
     | { case: 'deleteRange'; value: CountRequest }
     | { case: 'cancelPoll'; value: CancelPollRequest }
-    /** Same as `put`, but an older release rejects it, instead of ignoring `keep_ttl`. */
+    /** Same as `put`, for a put with `keep_ttl`. */
     | { case: 'keepingPut'; value: PutRequest }
     | { case: 'increment'; value: IncrementRequest }
     | { case: 'touch'; value: TouchRequest }
@@ -1066,7 +1066,7 @@ export function readPollRequest(
 
 /**
  * Ends a poll of this stream, which then fails with CANCELLED unless it has completed. The operation
- * itself gets no response. Older releases respond with UNSUPPORTED, and let the poll wait.
+ * itself gets no response.
  */
 export interface CancelPollRequest {
   id: number;
@@ -1239,7 +1239,7 @@ export function readPlacesResponse(
   return message;
 }
 
-/** Needs Prophet. Older releases respond with UNSUPPORTED. */
+/** Needs Prophet. */
 export interface IdentifyRequest {}
 
 export interface IdentifyRequestInit {}
@@ -1301,7 +1301,7 @@ export function readIdentifyResponse(
 /**
  * Sets the bearer token for all later operations of the stream, which need not wait for the
  * response. Send it again to replace a token that expires. If the token is invalid, later operations
- * fail too. Older releases, which have no users, respond with UNSUPPORTED.
+ * fail too.
  */
 export interface AuthenticateRequest {
   token: string;

@@ -248,15 +248,11 @@ export interface PeerRequest {
     | { case: 'preparePolicyChange'; value: PreparePolicyChangeRequest }
     | { case: 'changePolicy'; value: ChangePolicyRequest }
     | { case: 'authStatus'; value: AuthStatusRequest }
-    /** Needs cluster version 11. */
     | { case: 'confirmTerms'; value: ConfirmTermsRequest }
-    /** Needs cluster version 13. */
     | { case: 'pin'; value: PinRequest }
-    /** Needs cluster version 15. */
     | { case: 'readIndex'; value: ReadIndexRequest }
     | { case: 'etcdPorts'; value: EtcdPortsRequest }
     | { case: 'backup'; value: BackupRequest }
-    /** These need cluster version 16. */
     | { case: 'listKeyspaces'; value: ListKeyspacesRequest }
     | { case: 'placeKeyspace'; value: PlaceKeyspaceRequest }
     | { case: 'lastRevision'; value: LastRevisionRequest }
@@ -1485,14 +1481,11 @@ export interface ShardRequest {
     | { case: 'transact'; value: TransactRequest }
     | { case: 'history'; value: HistoryRequest }
     | { case: 'list'; value: ScanRequest }
-    /** Needs cluster version 7. */
     | { case: 'deleteRange'; value: CountRequest }
     | { case: 'keyspace'; value: KeyspaceRequest }
     /** For the calls whose results need the memory budget. */
     | { case: 'keyspaceRead'; value: KeyspaceRequest }
-    /** Needs cluster version 10. */
     | { case: 'readLeases'; value: ReadLeasesRequest }
-    /** These three need cluster version 13. */
     | { case: 'collect'; value: CollectRequest }
     | { case: 'confirmMark'; value: ConfirmMarkRequest }
     | { case: 'releaseHolds'; value: ReleaseHoldsRequest }
@@ -2396,7 +2389,7 @@ export function readReadLeasesResponse(
   return message;
 }
 
-/** Reads a shard's history for a watch (ADR 0052). Needs cluster version 6. */
+/** Reads a shard's history for a watch (ADR 0052). */
 export interface HistoryRequest {
   /** Selects the shard. It is outside the range if the caller follows an origin. */
   key: Uint8Array;
@@ -2672,7 +2665,7 @@ export function readListResponse(
   return message;
 }
 
-/** A batch, one step of a two-phase commit, or a command of a lease. Needs cluster version 5. */
+/** A batch, one step of a two-phase commit, or a command of a lease. */
 export interface TransactRequest {
   /** Encoded as in the shard's log. */ command: Uint8Array;
   /** The sender's time for ordering transactions. Nodes follow the highest. */
@@ -2863,7 +2856,7 @@ export interface RestoreResponse {
   backupId: string;
   /** The step covered the keys below this one. Empty means no upper bound. */
   end: Uint8Array;
-  /** The shard's version counter. Older releases leave it at 0. */
+  /** The shard's version counter. */
   lastVersion: number;
 }
 
@@ -3372,7 +3365,7 @@ export interface StoreHeartbeatRequest {
   diskLevel: DiskLevel;
   /** The corrupt replicas on this store, up to a limit. The rest follow once these are replaced. */
   damagedReplicas: DamagedReplica[];
-  /** The highest cluster version that the node supports; 0 means 1. */
+  /** The highest cluster version that the node supports. */
   supportedVersion: number;
   /** From the last response. Together they identify the list of stores that the caller has. */
   prophetTerm: number;
@@ -4416,7 +4409,7 @@ export function readStoreStatus(
 
 export interface StoresResponse {
   stores: StoreStatus[];
-  /** Distinguishes clusters that were created with the same id. Empty from an older release. */
+  /** Distinguishes clusters that were created with the same id. */
   instanceId: string;
 }
 
@@ -5516,9 +5509,9 @@ export interface ProbeReplicaResponse {
   hasOtherDisk: boolean;
   /** The calling member runs on an outdated copy of its disk. */
   isLeftBehind: boolean;
-  /** For Prophet's group: the highest cluster version that the responding node supports; 0 means 1. */
+  /** For Prophet's group: the highest cluster version that the responding node supports. */
   supportedVersion: number;
-  /** For Prophet's group: the cluster version in that node's data directory; 0 means 1. */
+  /** For Prophet's group: the cluster version in that node's data directory. */
   clusterVersion: number;
   /** The generation that the receiver's replica has on disk; 0 if it has no replica in service. */
   durableGeneration: number;
@@ -6515,7 +6508,7 @@ export function readReadPolicyResponse(
   return message;
 }
 
-/** Reads the base revision for a change. Fails unless the cluster version is at least 3. */
+/** Reads the base revision for a change. */
 export interface PreparePolicyChangeRequest {}
 
 export interface PreparePolicyChangeRequestInit {}
@@ -6604,7 +6597,6 @@ export interface ChangePolicyRequest {
     | { case: 'deleteUser'; value: PolicyName }
     | { case: 'createToken'; value: TokenRecord }
     | { case: 'deleteToken'; value: PolicyName }
-    /** Needs cluster version 4. */
     | { case: 'merge'; value: AccessPolicy }
     | { case: undefined; value?: undefined };
 }

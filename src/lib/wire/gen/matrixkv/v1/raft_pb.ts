@@ -448,10 +448,7 @@ export function readHeartbeat(
 
 export interface HeartbeatResponse {
   readSequence: number;
-  /**
-   * The follower is hibernating. A release without hibernation never sets this, which keeps its
-   * leader awake.
-   */
+  /** The follower is hibernating. */
   isAsleep: boolean;
   /** As in `AppendResponse`. */
   backlog: Backlog | undefined;

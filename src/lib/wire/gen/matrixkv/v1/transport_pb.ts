@@ -50,9 +50,9 @@ export interface Hello {
    * cluster agree on them, but a copy that runs next to the original does not.
    */
   prophetMembers: string;
-  /** The highest cluster version that the sender supports; 0 means 1. */
+  /** The highest cluster version that the sender supports. */
   supportedVersion: number;
-  /** The cluster version in the sender's data directory; 0 means 1. */
+  /** The cluster version in the sender's data directory. */
   clusterVersion: number;
   /** The newest membership that the sender knows. Absent until the first membership change. */
   membership: Membership | undefined;

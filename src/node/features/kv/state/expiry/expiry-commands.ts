@@ -1,5 +1,5 @@
-// The commands that expire keys and manage leases, which need cluster version 6. They have no
-// session: a duplicate has no effect, or only extends a lease or leaves an empty one to expire.
+// The commands that expire keys and manage leases. They have no session: a duplicate has no
+// effect, or only extends a lease or leaves an empty one to expire.
 
 import type { LeaseId } from '../../../../../lib/api/kv/lease-id.ts';
 import { ByteReader, type ByteWriter, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
@@ -15,7 +15,7 @@ export interface Binding {
 export const PENDING_VERSION = 0;
 
 interface Expiry {
-  /** If set, watchers see the deletes as expiries. It needs cluster version 10. */
+  /** Watchers see the deletes as expiries. Only the commands in old logs lack it. */
   readonly isMarked?: boolean;
 }
 

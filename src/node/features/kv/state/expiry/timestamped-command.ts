@@ -9,7 +9,7 @@ const COMMAND_AT = TIMESTAMP_AT + 8;
 /** Low enough that adding a TTL stays exact. */
 const TIMESTAMP_MAX = 2 ** 52;
 
-/** With an empty command, the timestamp only advances the clock. Needs cluster version 6. */
+/** With an empty command, the timestamp only advances the clock. */
 export function withTimestamp(timestamp: number, command: Uint8Array): Uint8Array {
   const writer = commandWriter(KIND.timestamped, COMMAND_AT + command.length);
   return writer.u64(timestamp).raw(command).finish();

@@ -1,4 +1,4 @@
-// The commands that start, trim and stop a shard's history. They need cluster version 6.
+// The commands that start, trim and stop a shard's history.
 
 import { ByteReader, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
 import { commandWriter, KIND, kindOf } from '../commands.ts';

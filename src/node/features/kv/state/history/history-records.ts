@@ -56,7 +56,6 @@ const RECORD_VERSION = 1;
 const MERGED_VERSION = 2;
 /** The stored overhead of an event: a flag, a version and two lengths. */
 const EVENT_BYTES = 17;
-/** `expired` needs cluster version 10. */
 const FLAG = { delete: 0, put: 1, expired: 2 } as const;
 
 export function sizeOfEvent({ key, value }: WatchEvent): number {

@@ -1,4 +1,4 @@
-// The commands that correct a shard's counters and merge shards. They need cluster version 7.
+// The commands that correct a shard's counters and merge shards.
 
 import {
   ByteReader,

@@ -1,4 +1,4 @@
-// The keys that a merge carries from the source to the target. They need cluster version 9.
+// The keys that a merge carries from the source to the target.
 
 import {
   type ByteReader,
@@ -12,7 +12,7 @@ export interface MovedKey {
   readonly value: Uint8Array;
   readonly version: number;
   readonly isLeased: boolean;
-  /** See `StoredLifetime`. It needs cluster version 10. */
+  /** See `StoredLifetime`. */
   readonly boundVersion?: number;
   /** The remaining time, because the two shards have different clocks. 0 if it has no TTL. */
   readonly ttlMs: number;
@@ -20,7 +20,7 @@ export interface MovedKey {
 
 const KEEPS_LEASE = 2;
 
-/** The keys end the command, so a merge without keys is encoded as in cluster version 7. */
+/** The keys end the command, and a merge without keys has nothing there. */
 export function writeMovedKeys(writer: ByteWriter, keys: readonly MovedKey[]): void {
   for (const { key, value, version, isLeased, boundVersion, ttlMs } of keys) {
     writer.bytes(key).bytes(value).u64(version);

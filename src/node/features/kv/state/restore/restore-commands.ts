@@ -1,5 +1,5 @@
-// The commands of a restore, which need cluster version 4. They are idempotent, so they have no
-// session. `restore-state.ts` defines when each one takes effect.
+// The commands of a restore. They are idempotent, so they have no session. `restore-state.ts`
+// defines when each one takes effect.
 
 import { ByteReader, DecodeError } from '../../../../../lib/kernel/byte-codec.ts';
 import { commandWriter, KIND, kindOf } from '../commands.ts';
