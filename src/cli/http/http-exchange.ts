@@ -81,7 +81,7 @@ async function optionsOf(request: HttpRequest): Promise<SendOptions> {
   };
 }
 
-/** Only 307 and 308 ask for the same request again. The other redirects would turn it into a GET. */
+/** Only 307 and 308 ask for the same request again. Other redirects would turn it into a GET. */
 function redirectOf(response: IncomingMessage, { method }: HttpRequest): string | undefined {
   const followed = method === 'GET' ? [301, 302, 303, 307, 308] : [307, 308];
   return followed.includes(response.statusCode ?? 0) ? response.headers.location : undefined;

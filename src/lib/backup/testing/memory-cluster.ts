@@ -32,7 +32,7 @@ interface Pin {
 
 export class MemoryCluster {
   clusterId = 'demo';
-  /** Undefined in an older release. */
+  /** Undefined, to make a backup like those of older releases. */
   instanceId: string | undefined = '0'.repeat(16);
   /** Changes with each restart. */
   processId = '0'.repeat(16);
