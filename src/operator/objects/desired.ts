@@ -18,21 +18,17 @@ import {
 import { KINDS } from '../kube/kube-client.ts';
 import type { KubeObject, Pod, StatefulSet } from '../kube/objects.ts';
 import { claimTemplateFor } from './claim-template.ts';
-import { isOffVolume, nodeIn, pathOnClaim } from './data-location.ts';
+import { isOffVolume } from './data-location.ts';
 import { hashOf } from './hash.ts';
-import { covers } from './is-covered.ts';
-import { ownedObject, specHashOf } from './owned-object.ts';
-import { imageOf, podTemplate, type TemplateInput, withImage } from './pod-template.ts';
+import { ownedObject } from './owned-object.ts';
+import { imageOf, podTemplate, withImage } from './pod-template.ts';
 import { type PodTls, withTls } from './pod-tls.ts';
 
 /** With Delete, `kubectl scale` would delete data. The operator deletes PVCs itself. */
 export const RETAIN_CLAIMS = { whenDeleted: 'Retain', whenScaled: 'Retain' } as const;
 
-/** These settings restart no pod: they apply at a node's next start. Older releases ignore them. */
+/** These settings restart no pod: they apply at a node's next start. */
 const SAFEGUARDS = { MATRIXKV_READY_WHEN_REPLICATED: 'true', MATRIXKV_REQUIRE_VOLUME: 'true' };
-
-/** On a StatefulSet: the hash of the user's template that it was written for. */
-const TEMPLATE_HASH_ANNOTATION = 'matrixkv.io/template-hash';
 
 export interface DesiredInput {
   readonly cluster: MatrixKVCluster;
@@ -143,12 +139,12 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
 function component(input: DesiredInput, of: Component): readonly KubeObject[] {
   const join = input.isFounded ? { MATRIXKV_JOIN: 'true' } : {};
   const fence = of === 'data' ? input.startFence : {};
-  // Not a flag, which would restart the pods of running clusters, and which old images reject.
+  // Not a flag, which would restart the pods of running clusters.
   const consent = input.isUnprotected ? { MATRIXKV_UNPROTECTED: 'true' } : {};
   const name = setName(input.cluster, of);
   const data = { ...nodeSettings(input, of), ...SAFEGUARDS, ...join, ...consent, ...fence };
   const configMap = ownedObject(input.cluster, { ...KINDS.configMap, name }, { data });
-  return [configMap, statefulSet(input, of, configHashOf(input, of))];
+  return [configMap, statefulSet(input, of)];
 }
 
 /**
@@ -188,42 +184,19 @@ function nodeSettings(input: DesiredInput, of: Component): Readonly<Record<strin
   };
 }
 
-/**
- * Keeps a template that an earlier release merged differently, so that a new operator restarts no
- * pod. The next change of the template ends that, and so does data outside the PVC.
- */
-function statefulSet(input: DesiredInput, of: Component, configHash: string): KubeObject {
-  const live = input.sets[of];
-  const build = (replicas: number, isLegacyMerge: boolean): StatefulSet =>
-    statefulSetWith(input, { component: of, configHash, replicas, isLegacyMerge });
-  // After a webhook's change only the hash matches, and after `kubectl scale` only the template.
-  const isInUse = (set: StatefulSet): boolean =>
-    specHashOf(live) === specHashOf(set) || covers(live?.spec?.template, set.spec?.template);
-  const replicas = live?.spec?.replicas ?? 0;
-  const legacy = build(replicas, true);
-  // Compare hashes, because the legacy merge may drop an edit from the pod template.
-  const writtenFor = live?.metadata.annotations?.[TEMPLATE_HASH_ANNOTATION];
-  const isEdited = writtenFor !== undefined && writtenFor !== hashOf(input.spec[of].template);
-  const isLegacy =
-    !isEdited &&
-    isInUse(legacy) &&
-    !isInUse(build(replicas, false)) &&
-    pathOnClaim(nodeIn(legacy.spec?.template?.spec)) !== undefined;
-  return build(input.spec.isSuspended ? 0 : input.replicas[of], isLegacy);
-}
-
-type SetInput = Pick<TemplateInput, 'component' | 'configHash' | 'isLegacyMerge'> & {
-  readonly replicas: number;
-};
-
-function statefulSetWith(input: DesiredInput, set: SetInput): KubeObject {
+function statefulSet(input: DesiredInput, of: Component): KubeObject {
   const { cluster, spec, imageRepository, heldImage, clusterId } = input;
-  const { component: of, replicas } = set;
-  const wanted = podTemplate({ ...input, ...set, image: imageOf(spec, imageRepository) });
+  const image = imageOf(spec, imageRepository);
+  const wanted = podTemplate({
+    ...input,
+    component: of,
+    configHash: configHashOf(input, of),
+    image,
+  });
   const template = heldImage === undefined ? wanted : withImage(wanted, heldImage);
   const labels = { ...selectorOf(cluster, of), [LABELS.clusterId]: clusterId };
   const setSpec = {
-    replicas,
+    replicas: spec.isSuspended ? 0 : input.replicas[of],
     serviceName: peerServiceName(cluster),
     podManagementPolicy: 'Parallel',
     // The operator restarts pods, one at a time and only when no shard loses its majority.
@@ -233,10 +206,6 @@ function statefulSetWith(input: DesiredInput, set: SetInput): KubeObject {
     template: withTls(template, { cluster, ...input.tls }),
     volumeClaimTemplates: [claimTemplateFor(spec[of].storage, { set: input.sets[of], labels })],
   };
-  const annotations = { [TEMPLATE_HASH_ANNOTATION]: hashOf(spec[of].template) };
-  return ownedObject(
-    cluster,
-    { ...KINDS.statefulSet, name: setName(cluster, of), annotations },
-    { spec: setSpec },
-  );
+  const head = { ...KINDS.statefulSet, name: setName(cluster, of) };
+  return ownedObject(cluster, head, { spec: setSpec });
 }

@@ -3,8 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Component } from '../cluster/custom-resource.ts';
 import { readSpec } from '../cluster/custom-resource.ts';
-import type { World } from '../model/world.ts';
-import { applied, clusterOf, setIn, worldOf } from '../testing/test-world.ts';
+import { clusterOf } from '../testing/test-world.ts';
 import { overlay, podTemplate } from './pod-template.ts';
 import { withTls } from './pod-tls.ts';
 
@@ -110,42 +109,6 @@ function nodeWith(fields: object) {
   return Object(templateOf('data', { data: { storage: { size: '1Gi' }, template } })).spec
     .containers[0];
 }
-
-test('a template that an earlier release merged differently stays until it changes', () => {
-  const zone = { maxSkew: 1, topologyKey: 'topology.kubernetes.io/zone' };
-  const template = { spec: { topologySpreadConstraints: [zone] } };
-  const data = { replicas: 4, storage: { size: '1Gi' }, template };
-  const constraintsIn = (world: World) =>
-    Object(setIn(world, 'data')).spec.template.spec.topologySpreadConstraints;
-  const current = applied(worldOf({ spec: { data } }));
-  assert.equal(constraintsIn(applied(current)).length, 2);
-
-  const owned = structuredClone(current.owned);
-  const set = Object(setIn({ ...current, owned }, 'data'));
-  set.spec.template.spec.topologySpreadConstraints = [zone];
-  set.metadata.annotations = {};
-  const after = (spec: object) => applied(applied({ ...worldOf({ spec: { ...spec } }), owned }));
-  assert.deepEqual(constraintsIn(after({ data })), [zone]);
-  assert.deepEqual(constraintsIn(after({ data: { ...data, replicas: 5 } })), [zone]);
-  assert.equal(constraintsIn(after({ data, version: '0.2.0' })).length, 2);
-
-  const shorter = { spec: { topologySpreadConstraints: [{ topologyKey: zone.topologyKey }] } };
-  const edited = worldOf({ spec: { data: { ...data, template: shorter } } });
-  const kept = after({ data }).owned;
-  assert.equal(constraintsIn(applied({ ...edited, owned: kept })).length, 2);
-});
-
-test('an edit is applied although an earlier release would have ignored it', () => {
-  const volumeMounts = [
-    { name: 'data', mountPath: '/data' },
-    { name: 'data', mountPath: '/tmp', subPath: 'tmp' },
-  ];
-  const template = { spec: { containers: [{ name: 'node', volumeMounts }] } };
-  const data = { replicas: 4, storage: { size: '1Gi' }, template };
-  const world = applied(applied(worldOf({ spec: { data } })));
-  const [node] = Object(setIn(world, 'data')).spec.template.spec.containers;
-  assert.deepEqual(node.volumeMounts, volumeMounts);
-});
 
 test('a second mount of the data volume keeps the first', () => {
   const tmp = { name: 'data', mountPath: '/tmp', subPath: 'tmp' };

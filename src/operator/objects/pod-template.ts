@@ -18,7 +18,6 @@ import {
   setName,
 } from '../cluster/names.ts';
 import { list, part } from '../cluster/spec-fields.ts';
-import { legacyMerge } from './legacy-merge.ts';
 import { type MergeKeys, strategicMerge } from './strategic-merge.ts';
 
 export const CONTAINER = 'node';
@@ -72,8 +71,6 @@ export interface TemplateInput {
   readonly configHash: string;
   /** OpenShift assigns IDs from a range per namespace, and rejects pods that request others. */
   readonly platformAssignsUserIds: boolean;
-  /** Selects `legacyMerge`, for pods that an earlier release of the operator created. */
-  readonly isLegacyMerge?: boolean;
 }
 
 export function podTemplate(input: TemplateInput): JsonObject {
@@ -99,8 +96,7 @@ export function podTemplate(input: TemplateInput): JsonObject {
       containers: [container(input)],
     },
   };
-  const merge = input.isLegacyMerge ? legacyMerge : overlay;
-  const merged = withAccount(merge(template, spec[component].template));
+  const merged = withAccount(overlay(template, spec[component].template));
   return withSettings(merged, settingsSource(input));
 }
 

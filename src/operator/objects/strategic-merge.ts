@@ -33,7 +33,7 @@ function mergeList(
   patch: readonly unknown[],
   { key, keys }: { readonly key: string; readonly keys: MergeKeys },
 ): readonly unknown[] {
-  // Kubernetes rejects an item without its key. Earlier releases matched it by name.
+  // Unlike in Kubernetes, an item without its key is matched by name.
   const matches = (item: JsonObject, change: JsonObject): boolean => {
     const field = key in change ? key : 'name';
     return field in change && item[field] === change[field];
