@@ -28,7 +28,7 @@ export async function runAction(
     case 'recreate-claim':
       // Delete the PVC first; it stays Terminating until its pod is gone. In the opposite order, a
       // new pod could still mount the old volume.
-      if (action.claim !== undefined) await deleteObject(kube, action.claim);
+      await deleteObject(kube, action.claim);
       return await deleteObject(kube, action.pod);
     case 'delete-claim':
       return await deleteObject(kube, action.claim);

@@ -18,11 +18,11 @@ export type Action =
       readonly storeId: number;
       readonly reason: string;
     }
-  /** Deletes a pod with its data, and its PVC if one is given. Requires Prophet's approval. */
+  /** Deletes a pod and its PVC, whose data has other copies. Requires Prophet's approval. */
   | {
       readonly type: 'move-volume';
       readonly pod: Pod;
-      readonly claim: VolumeClaim | undefined;
+      readonly claim: VolumeClaim;
       readonly reason: string;
     }
   | {

@@ -25,8 +25,7 @@ import {
 
 export interface Misplaced {
   readonly pod: Pod;
-  /** The PVC to replace. Undefined if the pod does not use its PVC, which is then kept. */
-  readonly claim: VolumeClaim | undefined;
+  readonly claim: VolumeClaim;
   readonly reason: string;
 }
 
@@ -37,9 +36,10 @@ export function misplacedPods(world: World, component: Component): readonly Misp
   return podsOf(world, component).flatMap((pod): Misplaced[] => {
     // A pod that is being scaled in needs no new volume.
     if (ordinalOf(pod.metadata.name) >= world.spec[component].replicas) return [];
-    if (isOffVolume(pod)) return [{ pod, claim: undefined, reason: 'its data is not on its PVC' }];
-    const claim = claimOf(world, pod);
-    const reason = claim === undefined ? '' : describeMismatch(world, claim, component);
+    // A PVC that the pod does not use may hold older data that nothing else has.
+    const claim = isOffVolume(pod) ? undefined : claimOf(world, pod);
+    if (claim === undefined) return [];
+    const reason = describeMismatch(world, claim, component);
     return reason === '' ? [] : [{ pod, claim, reason }];
   });
 }

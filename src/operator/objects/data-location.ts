@@ -26,7 +26,12 @@ export function dataDirectoryOf(node: Container): string {
 /** The data directory as a path within the pod's PVC. Undefined if data would not persist there. */
 export function pathOnClaim(node: Container | undefined): string | undefined {
   if (node === undefined) return undefined;
-  const { directory, mounts } = pathsOf(node);
+  // All paths are normalized, and end with a slash.
+  const directory = posix.normalize(`${dataDirectoryOf(node)}/`);
+  const mounts = (node.volumeMounts ?? []).map((one) => ({
+    ...one,
+    mountPath: posix.normalize(`/${one.mountPath}/`),
+  }));
   const mount = mounts
     .filter(({ mountPath }) => directory.startsWith(mountPath))
     .sort((a, b) => a.mountPath.length - b.mountPath.length)
@@ -46,24 +51,4 @@ export function isOffVolume({ spec, metadata }: Pod): boolean {
   const node = nodeIn(spec);
   if (node === undefined || spec?.nodeName === undefined) return false;
   return metadata.deletionTimestamp === undefined && pathOnClaim(node) === undefined;
-}
-
-/** Whether a container restart loses the store, because only the image's VOLUME holds it. */
-export function restartsEmpty({ spec }: Pod): boolean {
-  const node = nodeIn(spec);
-  if (node === undefined || spec?.nodeName === undefined) return false;
-  const { directory, mounts } = pathsOf(node);
-  return !mounts.some(({ mountPath }) => `${directory}db/`.startsWith(mountPath));
-}
-
-/** Normalizes all paths, and ends them with a slash. */
-function pathsOf(node: Container): {
-  readonly directory: string;
-  readonly mounts: NonNullable<Container['volumeMounts']>;
-} {
-  const mounts = (node.volumeMounts ?? []).map((one) => ({
-    ...one,
-    mountPath: posix.normalize(`/${one.mountPath}/`),
-  }));
-  return { directory: posix.normalize(`${dataDirectoryOf(node)}/`), mounts };
 }

@@ -49,8 +49,6 @@ export interface DesiredInput {
   /** The config hashes that are in use, the preferred one first. */
   readonly configHashes: Readonly<Record<Component, readonly string[]>>;
   readonly platformAssignsUserIds: boolean;
-  /** Settings that keep data nodes from starting. Normally there are none. */
-  readonly startFence: Readonly<Record<string, string>>;
   /** The current step, which differs from the spec while the mode changes. */
   readonly tls: PodTls;
   /** Some pod runs without authentication, or is about to. */
@@ -138,11 +136,10 @@ function disruptionBudget(input: DesiredInput, of: Component): KubeObject {
 
 function component(input: DesiredInput, of: Component): readonly KubeObject[] {
   const join = input.isFounded ? { MATRIXKV_JOIN: 'true' } : {};
-  const fence = of === 'data' ? input.startFence : {};
   // Not a flag, which would restart the pods of running clusters.
   const consent = input.isUnprotected ? { MATRIXKV_UNPROTECTED: 'true' } : {};
   const name = setName(input.cluster, of);
-  const data = { ...nodeSettings(input, of), ...SAFEGUARDS, ...join, ...consent, ...fence };
+  const data = { ...nodeSettings(input, of), ...SAFEGUARDS, ...join, ...consent };
   const configMap = ownedObject(input.cluster, { ...KINDS.configMap, name }, { data });
   return [configMap, statefulSet(input, of)];
 }

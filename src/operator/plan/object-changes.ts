@@ -4,7 +4,6 @@ import type { Component } from '../cluster/custom-resource.ts';
 import { isOwnPod } from '../cluster/ownership.ts';
 import type { KubeObject, Pod } from '../kube/objects.ts';
 import { isFounded, memberCountOf, prophetReplicasNow } from '../model/membership.ts';
-import { fenceChangeOf, startFenceOf } from '../model/start-fence.ts';
 import { enablingBlocker, modesInUse, nextMode } from '../model/tls-mode.ts';
 import { heldImageOf } from '../model/unstated-tls.ts';
 import { clusterVersionOf, isTooOld } from '../model/version-floor.ts';
@@ -48,11 +47,7 @@ export function objectChanges(world: World): ObjectChanges {
   // The first pods of a new cluster would wait for their certificates with a growing backoff.
   const lacksCertificates = nextMode(world) !== 'Off' && enablingBlocker(world) !== undefined;
   const held = lacksCertificates ? [...prophet, ...data] : isDataFree ? [] : data;
-  const apply = outdated.flatMap((desired) =>
-    held.includes(desired)
-      ? fenceChangeOf(world, { desired, live: liveOf(world, desired) })
-      : [desired],
-  );
+  const apply = outdated.filter((object) => !held.includes(object));
   return { apply, isApplied: outdated.every(isRepeat) };
 }
 
@@ -69,7 +64,6 @@ export function desiredOf(world: World): DesiredObjects {
     replicas: { prophet: prophetReplicasNow(world), data: dataReplicasNow(world) },
     members: memberCountOf(world),
     isFounded: isFounded(world),
-    startFence: startFenceOf(world),
     isEmpty: world.restore?.state === 'empty',
     configHashes: {
       prophet: configHashesOf(world, 'prophet'),

@@ -199,12 +199,10 @@ test('without replication, a pod is added first', () => {
   assert.ok(!actionsIn(world).some((action) => action.startsWith('move-volume')));
 });
 
-const TMP_MOUNT = { name: 'data', mountPath: '/tmp' };
-
-/** These pods run an old template that mounts nothing at /data. */
-function offVolume(facts: WorldFacts = {}, names = /-data-/, mount = TMP_MOUNT): World {
+/** The data pods run an old template that mounts nothing at /data. */
+function offVolume(facts: WorldFacts = {}): World {
   const world = worldOf(facts);
-  const containers = [{ name: 'node', volumeMounts: [mount] }];
+  const containers = [{ name: 'node', volumeMounts: [{ name: 'data', mountPath: '/tmp' }] }];
   const misconfigure = (pod: Pod): Pod => ({
     ...pod,
     metadata: {
@@ -213,17 +211,18 @@ function offVolume(facts: WorldFacts = {}, names = /-data-/, mount = TMP_MOUNT):
     },
     spec: { ...pod.spec, containers },
   });
-  const pods = world.pods.map((pod) => (names.test(pod.metadata.name) ? misconfigure(pod) : pod));
+  const pods = world.pods.map((pod) =>
+    /-data-/.test(pod.metadata.name) ? misconfigure(pod) : pod,
+  );
   return { ...world, pods };
 }
 
-test('a pod whose data is not on its PVC is reported and drained, and keeps its PVC', () => {
+test('a pod whose data is not on its PVC is reported, and keeps its PVC', () => {
   const { reason, message } = conditionIn(offVolume(), 'Ready');
   assert.equal(reason, 'DataNotOnVolume');
   assert.match(message, /do not delete them: demo-data-0, demo-data-1/);
-  assert.deepEqual(actionsIn(offVolume()), ['drain demo-data-0']);
-  const [action] = plan(offVolume({ database: storesWith({}, { state: 'Removed' }) })).actions;
-  assert.deepEqual([action?.type, Object(action).claim], ['move-volume', undefined]);
+  const data = { replicas: 4, storage: FAST };
+  assert.deepEqual(actionsIn(applied(offVolume({ spec: { data } }))), []);
   const exited = { isReady: false, waiting: { reason: 'CrashLoopBackOff' }, exitCode: 3 };
   const database = storesWith({}, { state: 'Removed' });
   const { actions } = plan(offVolume({ database, pods: { 'demo-data-0': exited } }));
@@ -234,84 +233,10 @@ test('a pod whose data is not on its PVC is reported and drained, and keeps its 
 });
 
 test('such a pod is neither restarted, suspended nor evicted', () => {
-  const manual = offVolume({ spec: { failover: { mode: 'Manual' } } });
-  assert.deepEqual(actionsIn(manual), []);
-  assert.equal(budgetOf(manual, 'demo-data'), 4);
+  assert.deepEqual(actionsIn(offVolume()), []);
+  assert.equal(budgetOf(offVolume(), 'demo-data'), 4);
   const suspended = offVolume({ spec: { suspend: true } });
   assert.equal(setIn(applied(suspended), 'data')?.spec?.replicas, 4);
-});
-
-/** demo-data-0 is outside its volume, and demo-data-3 is the temporary pod. */
-function withOneCopy(facts: WorldFacts = {}, mount = TMP_MOUNT): World {
-  const spec = { replication: 1, data: { replicas: 3, storage: { size: '1Gi' } } };
-  return offVolume({ spec, ...facts }, /-data-0/, mount);
-}
-
-function dataSettingsOf({ owned }: World): Record<string, string> {
-  const settings = owned.find((one) => one.kind === 'ConfigMap' && /data/.test(one.metadata.name));
-  return Object(settings).data;
-}
-
-function canDataNodesStart(world: World): boolean {
-  return dataSettingsOf(world)['MATRIXKV_ROLES'] === 'data';
-}
-
-test('no new store can start in such a pod, where it would receive the only copy of a shard', () => {
-  const world = withOneCopy();
-  assert.deepEqual([actionsIn(world), actionsIn(applied(world))], [[], ['drain demo-data-0']]);
-  assert.equal(canDataNodesStart(applied(world)), false);
-  assert.deepEqual(setIn(applied(world), 'data'), setIn(world, 'data'), 'It restarts no pod');
-  const terminating = withOneCopy({ pods: { 'demo-data-0': { deletedAt: 'now' } } });
-  assert.equal(canDataNodesStart(applied(terminating)), false);
-  assert.equal(canDataNodesStart(applied(offVolume())), true, 'Three copies need no fence');
-});
-
-test('a node whose data survives its restart is not fenced', () => {
-  const world = withOneCopy({}, { name: 'empty-dir', mountPath: '/data' });
-  assert.deepEqual(actionsIn(world), ['drain demo-data-0']);
-  assert.equal(canDataNodesStart(applied(world)), true);
-});
-
-test('a scale-in waits for the fence too', () => {
-  const spec = { replication: 1, data: { replicas: 3, storage: { size: '1Gi' } } };
-  const world = offVolume({ spec }, /-data-3/);
-  assert.deepEqual([actionsIn(world), actionsIn(applied(world))], [[], ['drain demo-data-3']]);
-});
-
-test('the fence ends with that pod, and while a pod on its volume has to start', () => {
-  const { owned } = applied(withOneCopy());
-  const crashed = { isReady: false, waiting: { reason: 'CrashLoopBackOff' } };
-  const { pods } = worldOf();
-  for (const world of [
-    { ...withOneCopy(), pods },
-    withOneCopy({ pods: { 'demo-data-3': crashed } }),
-    // The data pods' objects otherwise wait for this rollout.
-    withOneCopy({ pods: { 'demo-data-3': crashed, 'demo-prophet-0': { revision: 'old' } } }),
-  ]) {
-    assert.equal(canDataNodesStart(applied({ ...world, owned })), true);
-  }
-});
-
-test("the fence moves no other setting ahead of Prophet's rollout", () => {
-  const { owned } = worldOf();
-  const before = dataSettingsOf(worldOf());
-  const rolling = { 'demo-prophet-0': { revision: 'old' } };
-  const fenced = applied(applied({ ...withOneCopy({ pods: rolling }), owned }));
-  assert.equal(canDataNodesStart(fenced), false);
-  assert.deepEqual({ ...dataSettingsOf(fenced), MATRIXKV_ROLES: 'data' }, before);
-  const lifted = applied({ ...fenced, pods: worldOf({ pods: rolling }).pods });
-  assert.deepEqual(dataSettingsOf(lifted), before);
-  const rolledOut = applied({ ...lifted, pods: worldOf().pods });
-  assert.notDeepEqual(dataSettingsOf(rolledOut), before);
-});
-
-test('an empty store in such a pod is drained too, because Prophet may be filling it', () => {
-  const database = storesWith({}, { shards: 0 });
-  assert.deepEqual(actionsIn(applied(withOneCopy({ database }))), ['drain demo-data-0']);
-  const pods = { 'demo-data-3': { isReady: false, waiting: { reason: 'ContainerCreating' } } };
-  assert.deepEqual(actionsIn(applied(withOneCopy({ database, pods }))), []);
-  const alone = storesWith({ state: 'Down' }, { state: 'Up', shards: 0 });
-  assert.deepEqual(actionsIn(withOneCopy({ database: alone })), ['move-volume demo-data-0']);
 });
 
 test('a pod that is being scaled in does not pay for an eviction', () => {

@@ -1,5 +1,5 @@
 // Moves data to the storage that the resource asks for, one pod at a time: to another StorageClass,
-// to a size that the volume cannot reach, or onto a PVC that the pod does not use.
+// or to a size that the volume cannot reach.
 //
 // If the other stores have room, the store is drained first, and no shard loses a replica.
 // Otherwise its volume is replaced like a lost one, and so is that of a Prophet member. Data that
@@ -9,25 +9,11 @@ import { assert } from '../../lib/kernel/assert.ts';
 import type { Component } from '../cluster/custom-resource.ts';
 import { COMPONENTS } from '../cluster/names.ts';
 import type { StoreView } from '../database/database-view.ts';
+import type { Pod } from '../kube/objects.ts';
 import type { Action } from '../model/actions.ts';
 import { membersOf } from '../model/membership.ts';
-import {
-  canDrain,
-  describeUnfit,
-  liveStores,
-  type Misplaced,
-  misplacedPods,
-} from '../model/misplaced-data.ts';
-import { describeMissingFence } from '../model/start-fence.ts';
-import {
-  isOutdated,
-  isReady,
-  podsOf,
-  setOf,
-  storeOn,
-  trustedDatabaseOf,
-  type World,
-} from '../model/world.ts';
+import { canDrain, describeUnfit, type Misplaced, misplacedPods } from '../model/misplaced-data.ts';
+import { isReady, podsOf, setOf, storeOn, trustedDatabaseOf, type World } from '../model/world.ts';
 import { hasClaimTemplateFor } from '../objects/claim-template.ts';
 import { isOffVolume, nodeIn, pathOnClaim } from '../objects/data-location.ts';
 import type { Move, Step } from './policy.ts';
@@ -76,14 +62,9 @@ export function moveVolumes(world: World): Move | undefined {
   return chosen?.move;
 }
 
-/**
- * The store is draining or holds nothing. An empty store outside its PVC must not wait for a
- * healthy cluster, because the PVC may hold the data that the cluster lacks.
- */
-function hasBegun(world: World, { pod, claim }: Misplaced): boolean {
-  const store = storeOn(world, pod.metadata.name);
-  if (store?.state === 'Draining' || store?.state === 'Removed') return true;
-  return claim === undefined && store?.shards === 0;
+function hasBegun(world: World, { pod }: Misplaced): boolean {
+  const state = storeOn(world, pod.metadata.name)?.state;
+  return state === 'Draining' || state === 'Removed';
 }
 
 function moveVolume(world: World, misplaced: Misplaced, component: Component): Move {
@@ -103,32 +84,26 @@ function moveVolume(world: World, misplaced: Misplaced, component: Component): M
   if (store?.state === 'Draining') return moveOf('Draining', store.blockedBy);
   const blocker = describeBlocker(world, misplaced, component);
   if (blocker !== '') return moveOf('Waiting', blocker);
-  if (store !== undefined && drainsFirst(world, misplaced, store)) {
-    const missing = describeMissingFence(world, name);
-    if (missing !== '') return moveOf('Waiting', missing);
+  if (store !== undefined && drainsFirst(world, pod, store)) {
     return moveOf('Draining', '', { type: 'drain', storeId: store.id, pod: name });
   }
   return moveOf('ReplacingVolume', '', { type: 'move-volume', pod, claim, reason });
 }
 
-function drainsFirst(world: World, misplaced: Misplaced, store: StoreView): boolean {
-  const hasOneCopy = world.spec.replication === 1;
-  // Prophet may be about to move the only copy of a shard to an empty store.
-  if (hasBegun(world, misplaced))
-    return hasOneCopy && store.state === 'Up' && liveStores(world).length > 1;
-  return hasOneCopy || (isReady(misplaced.pod) && canDrain(world, store));
+function drainsFirst(world: World, pod: Pod, store: StoreView): boolean {
+  if (store.state === 'Removed') return false;
+  return world.spec.replication === 1 || (isReady(pod) && canDrain(world, store));
 }
 
 function describeBlocker(world: World, misplaced: Misplaced, component: Component): string {
-  const { pod, claim } = misplaced;
+  const { pod } = misplaced;
   const database = trustedDatabaseOf(world);
   if (database === undefined) return 'Prophet does not respond';
   if (pod.metadata.deletionTimestamp !== undefined) return 'the pod is stopping';
   const set = setOf(world, component);
   const isSetCurrent =
     hasClaimTemplateFor(set, world.spec[component].storage) &&
-    pathOnClaim(nodeIn(set?.spec?.template?.spec)) !== undefined &&
-    (claim !== undefined || isOutdated(pod, set));
+    pathOnClaim(nodeIn(set?.spec?.template?.spec)) !== undefined;
   if (!isSetCurrent) return 'the StatefulSet must be updated first';
   if (hasBegun(world, misplaced)) return '';
   for (const of of COMPONENTS) {

@@ -4,7 +4,6 @@
 
 import { LABELS, ordinalOf, podName, setName } from '../cluster/names.ts';
 import { misplacedPods } from '../model/misplaced-data.ts';
-import { describeMissingFence } from '../model/start-fence.ts';
 import { databaseOf, isReady, setOf, storeOn, type World } from '../model/world.ts';
 import type { Move } from './policy.ts';
 
@@ -27,8 +26,6 @@ export function scaleIn(world: World): Move | undefined {
   if (databaseOf(world) === undefined) return { ...move, waitsFor: 'Prophet does not respond' };
   if (store === undefined || isDrained(world, pod)) return move;
   if (store.state === 'Draining') return { ...move, waitsFor: store.blockedBy };
-  const waitsFor = describeMissingFence(world, pod);
-  if (waitsFor !== '') return { ...move, waitsFor };
   return { ...move, actions: [{ type: 'drain', storeId: store.id, pod }] };
 }
 
