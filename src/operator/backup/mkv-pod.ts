@@ -71,7 +71,7 @@ export function mkvPod(input: MkvPodInput): JsonObject {
   const accesses = [
     ...storageAccess(input),
     ...(isVerification ? [] : [clusterAccess(input)]),
-    // A variable, because the mkv of older nodes would reject an option that it does not know.
+    // A variable, because the mkv of 0.2.0 would reject an option that it does not know.
     ...(input.schedule ? [{ env: [variable('MKV_SCHEDULE', input.schedule)] }] : []),
   ];
   const args = [...command, ...accesses.flatMap((access) => access.args ?? []), ...options];

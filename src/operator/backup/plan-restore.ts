@@ -69,7 +69,6 @@ function planCurrent(world: World): Plan {
   const { status = {} } = resource;
   const job = ownWorkloadOf(world);
   if (isFinal(status)) {
-    // An older operator may have written this status, without the conditions for kstatus.
     const { reason = 'Finished', message = '' } = conditionOf(resource, 'Complete') ?? {};
     const complete = (status.phase === 'Completed' ? yes : no)(reason, message);
     const endedAt = status.restored?.completedAt ?? status.lastFailure?.time;

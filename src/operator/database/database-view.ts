@@ -1,5 +1,4 @@
-// The operator's view of a cluster, parsed from the responses of its nodes. A field that an older
-// node omits is treated as unknown, which never permits a disruptive action.
+// The operator's view of a cluster, parsed from the responses of its nodes.
 
 import type { SecureContext } from 'node:tls';
 import type { NodeHealth } from '../../lib/api/admin/activity.ts';
@@ -30,8 +29,6 @@ export interface NodeTls {
 
 /** What one node says about its own security. */
 export interface NodeReport {
-  /** False for a release that has no `--auth`. */
-  readonly supportsAuth: boolean;
   /** Nodes without `--auth` would reject all clients. */
   readonly isProtected: boolean;
   /** The fingerprints of its certificate, and of the authorities that it trusts. */
@@ -69,7 +66,7 @@ export interface DatabaseView
   readonly stores: readonly StoreView[];
   /** Prophet's leader is new and does not know the leaders of all shards yet. */
   readonly isAwaitingReports: boolean;
-  /** Prophet's circuit breaker is open. False for a release that does not report it. */
+  /** Prophet's circuit breaker is open. */
   readonly isRepairPaused: boolean;
   readonly quotas?: Quotas;
 }
@@ -134,12 +131,7 @@ export function readDatabase(
 
 export function readReport({ auth, tls }: NodeHealth): NodeReport {
   const { fingerprint, authorities = [] } = tls ?? {};
-  return {
-    supportsAuth: auth !== undefined,
-    isProtected: auth?.protected === true,
-    fingerprint,
-    authorities,
-  };
+  return { isProtected: auth?.protected === true, fingerprint, authorities };
 }
 
 /** Returns the pod's newest store, preferring one that is not removed. A pod may have several. */

@@ -23,13 +23,12 @@ const REASONS: Readonly<Record<KeyspaceLimit, string>> = {
 
 export const NOT_REPORTED = unknown({
   reason: 'NotReported',
-  message: 'the cluster does not respond, or its release does not report full keyspaces',
+  message: 'the cluster does not respond',
 });
 
 export function fullConditionOf({ resource, stored }: KeyspaceWorld): Finding {
   if (!('users' in stored)) return NOT_REPORTED;
-  const full = stored.keyspace === undefined ? [] : stored.keyspace.full;
-  if (full === undefined) return NOT_REPORTED;
+  const full = stored.keyspace?.full ?? [];
   const reason = reasonOf(full);
   if (reason === undefined) return no('SpaceAvailable', 'the keyspace has reached no limit');
   return yes(reason, describeFull({ name: storedNameOf(resource), full }));

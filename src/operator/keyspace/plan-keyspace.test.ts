@@ -182,9 +182,9 @@ test('a key that exceeds the limit on requests is reported, and the keyspace sta
   assert.equal(planKeyspace({ ...before, stored }).problem, undefined);
 });
 
-test('the condition Full names the first limit, and is unknown for an earlier release', async () => {
+test('the condition Full names the first limit', async () => {
   const world = await settled(withTls());
-  const conditionWith = (full?: readonly string[]): string => {
+  const conditionWith = (full: readonly string[]): string => {
     const stored = { ...world.stored, keyspace: { ...OPEN, full } };
     const { status, reason } = fullConditionOf({ ...world, stored });
     return `${status} ${reason}`;
@@ -193,7 +193,6 @@ test('the condition Full names the first limit, and is unknown for an earlier re
   assert.equal(conditionWith(['index', 'disk']), 'True IndexFull');
   assert.equal(conditionWith(['leases']), 'True LeasesFull');
   assert.equal(conditionWith(['unknown']), 'True Full');
-  assert.equal(conditionWith(), 'Unknown NotReported');
 });
 
 test('the user of an earlier resource is revoked, and a lost role is granted again', async () => {

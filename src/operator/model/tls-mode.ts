@@ -6,12 +6,11 @@ import { COMPONENTS, LABELS } from '../cluster/names.ts';
 import { TLS_MODES, type TlsMode } from '../cluster/tls-spec.ts';
 import type { ObjectMeta } from '../kube/objects.ts';
 import { hasServed } from './history.ts';
-import { failureOf } from './pod-failure.ts';
 import { leafOf, type TlsState } from './tls-state.ts';
 import { isReady, newestRevision, ownPods, setOf, type World } from './world.ts';
 
 export interface TlsBlocker {
-  readonly reason: 'ImageTooOld' | 'IssuerNotReady' | 'IssuingCertificates' | 'WaitingForNodes';
+  readonly reason: 'IssuerNotReady' | 'IssuingCertificates' | 'WaitingForNodes';
   readonly message: string;
 }
 
@@ -52,7 +51,7 @@ export function nextMode(world: World): TlsMode {
   if (inUse.every((mode) => mode === wanted)) return wanted;
   if (enablingBlocker(world) !== undefined) return 'Off';
   if (requiresTls(world) && mayBeProtected(world)) return 'Require';
-  // An older operator may have written a template without TLS. Prefer would turn authentication
+  // Someone may have replaced a template with one without TLS. Prefer would turn authentication
   // off everywhere, which is justified only if a node with Off serves and must stay connected.
   const isOffServing = ownPods(world).some((pod) => modeOf(pod) === 'Off' && isReady(pod));
   if (wanted === 'Require' && inUse.includes('Require') && !isOffServing) return 'Require';
@@ -79,8 +78,6 @@ export function enablingBlocker(world: World): TlsBlocker | undefined {
   const { spec, tls, now } = world;
   if (spec.tls === undefined || tls === undefined || usesTls(world)) return undefined;
   const names = ownPods(world).map(({ metadata }) => metadata.name);
-  const tooOld = imageBlocker(world);
-  if (tooOld !== undefined) return tooOld;
   const isValid = (holder: 'node' | 'operator'): boolean =>
     (leafOf(tls, holder)?.notAfter ?? 0) > now;
   if (tls.trusted.length === 0 || !isValid('node') || !isValid('operator')) {
@@ -91,19 +88,4 @@ export function enablingBlocker(world: World): TlsBlocker | undefined {
   const silent = names.find((name) => !tls.reports.has(name));
   if (silent === undefined) return undefined;
   return { reason: 'WaitingForNodes', message: `TLS will be enabled once pod ${silent} responds` };
-}
-
-/**
- * Finds a pod whose release lacks `--auth`. A running node reports that. In a new cluster, or after
- * a downgrade, the node exits with an unknown option, and a rollout stops at that pod.
- */
-export function imageBlocker(world: World): TlsBlocker | undefined {
-  const old = ownPods(world).find(
-    (pod) =>
-      world.tls?.reports.get(pod.metadata.name)?.supportsAuth === false ||
-      /Unknown option '--(tls|auth)'/.test(failureOf(world, pod)?.text ?? ''),
-  );
-  if (old === undefined) return undefined;
-  const message = `pod ${old.metadata.name} has a version that does not support TLS with authentication: raise spec.version`;
-  return { reason: 'ImageTooOld', message };
 }

@@ -5,7 +5,7 @@ import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import type { PersistentVolume } from '../kube/objects.ts';
 import { claimOf, conditionOf, type World } from '../model/world.ts';
 
-/** Undefined when a read fails, for example because an older chart does not permit it. */
+/** Undefined when a read fails, for example because the operator's role does not permit it. */
 export async function readVolumes(
   kube: KubeClient,
   objects: Pick<World, 'pods' | 'claims'>,

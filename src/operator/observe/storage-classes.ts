@@ -8,7 +8,7 @@ import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import { claimsOf, type World } from '../model/world.ts';
 import { storageOf } from '../objects/claim-template.ts';
 
-/** Undefined when a read fails, for example because an older chart does not permit it. */
+/** Undefined when a read fails, for example because the operator's role does not permit it. */
 export async function readStorageClasses(
   kube: KubeClient,
   objects: Pick<World, 'claims'> & { readonly spec: ClusterSpec },

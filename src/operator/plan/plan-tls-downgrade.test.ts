@@ -41,7 +41,6 @@ test('the pods of a deleted cluster do not make its successor start without TLS'
 
 test('a template that has lost TLS is restored without passing through Prefer', () => {
   const model = new TlsModel({ tls: {} });
-  // An older operator writes this template.
   const plain = must(new TlsModel().find('demo-prophet', 'StatefulSet'), 'It was applied');
   model.remove(plain);
   model.owned = [...model.owned, plain];

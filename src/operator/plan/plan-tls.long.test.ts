@@ -4,8 +4,8 @@ import { must } from '../../lib/kernel/assert.ts';
 import { HOUR_MS } from '../cluster/spec-fields.ts';
 import { HOLDERS } from '../cluster/tls-spec.ts';
 import { modesInUse } from '../model/tls-mode.ts';
-import { conditionIn, crashing, setIn } from '../testing/test-world.ts';
-import { DAY_MS, OLD_VERSION, PODS, TlsModel } from '../testing/tls-model.ts';
+import { conditionIn, setIn } from '../testing/test-world.ts';
+import { DAY_MS, PODS, TlsModel } from '../testing/tls-model.ts';
 import { plan } from './plan.ts';
 
 const ISSUER = { issuerRef: { name: 'corporate' } };
@@ -75,25 +75,6 @@ test('the mode waits for a StatefulSet that may still create a pod from its old 
   model.reconcile();
   model.reconcile();
   assert.deepEqual(modesInUse(model.world), ['Prefer']);
-});
-
-test('an old image keeps running without TLS until it is upgraded', () => {
-  const model = new TlsModel({ version: OLD_VERSION });
-  model.spec = { version: OLD_VERSION, tls: {} };
-  assert.deepEqual([modesOf(model), model.restarts], [['Off'], 0]);
-  assert.equal(reasonOf(model, 'Ready'), 'False ImageTooOld');
-  assert.equal(reasonOf(model, 'Available'), 'True QuorumHealthy');
-  model.spec = { tls: {} };
-  assert.equal(modesOf(model).at(-1), 'Require');
-  assert.equal(model.restarts, 3 * PODS.length);
-});
-
-test('a node that rejects the TLS flags is reported as too old', () => {
-  const { world } = new TlsModel({ tls: {} });
-  const message = "Unknown option '--tls': see --help for all options";
-  const node = { ...crashing('node'), lastState: { terminated: { exitCode: 2, message } } };
-  const pods = world.pods.map((pod) => ({ ...pod, status: { containerStatuses: [node] } }));
-  assert.equal(conditionIn({ ...world, pods }, 'TLSReady').reason, 'ImageTooOld');
 });
 
 test('a running cluster keeps its pods while its issuer is not ready', () => {

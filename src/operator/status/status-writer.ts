@@ -47,15 +47,7 @@ export async function writeStatus(
   const live = await kube.get(KINDS.cluster, keyOf(cluster));
   if (live === undefined || live.metadata.uid !== cluster.metadata.uid)
     throw new KubeError('The cluster was deleted during the reconcile', { status: 404 });
-  try {
-    await applyStatus(kube, live, status);
-  } catch (error) {
-    // With `crds.install=false` the CRD may be older than the operator, which must keep working.
-    if (!(error instanceof KubeError) || !error.message.includes('not declared')) throw error;
-    await applyStatus(kube, live, withoutNewFields(status));
-    const message = `Upgrade the CRD: the operator cannot replace Prophet members without its new fields (${error.message})`;
-    events.record({ about: cluster, type: 'Warning', reason: 'OutdatedCRD', message });
-  }
+  await applyStatus(kube, live, status);
   for (const type of ['Ready', 'TLSReady']) {
     const after = conditionOf({ status }, type);
     if (after === undefined || after.reason === conditionOf(cluster, type)?.reason) continue;
@@ -63,9 +55,4 @@ export async function writeStatus(
     const isExpected = after.status === 'True' || EXPECTED.has(reason);
     events.record({ about: cluster, type: isExpected ? 'Normal' : 'Warning', reason, message });
   }
-}
-
-function withoutNewFields(status: ClusterStatus): object {
-  const prophet = status.prophet && { ...status.prophet, members: undefined };
-  return { ...status, prophet, clusterVersion: undefined, volumesDeletedWithCluster: undefined };
 }

@@ -14,14 +14,7 @@ import {
   type TlsWorld,
   targetOf,
 } from '../model/rotation.ts';
-import {
-  enablingBlocker,
-  imageBlocker,
-  modeOf,
-  modesInUse,
-  nextMode,
-  wantedMode,
-} from '../model/tls-mode.ts';
+import { enablingBlocker, modeOf, modesInUse, nextMode, wantedMode } from '../model/tls-mode.ts';
 import { isExpiring, leafOf } from '../model/tls-state.ts';
 import { ownPods, type World } from '../model/world.ts';
 import { type Finding, no, yes } from './finding.ts';
@@ -59,7 +52,7 @@ export function describeModeChange(world: World): Finding | undefined {
 /** The condition TLSReady. A replacement of the authority is normal operation. */
 export function describeTls(world: TlsWorld): Finding {
   const { cluster, tls, now } = world;
-  const blocker = imageBlocker(world) ?? enablingBlocker(world);
+  const blocker = enablingBlocker(world);
   if (blocker !== undefined) return no(blocker.reason, blocker.message);
   if (tls.issuerProblem !== '') return no('IssuerNotReady', tls.issuerProblem);
   for (const holder of HOLDERS) {

@@ -24,13 +24,11 @@ type Template = NonNullable<NonNullable<StatefulSet['spec']>['template']>;
 interface ModelPod {
   readonly mode: TlsMode;
   readonly revision: string;
-  readonly supportsAuth: boolean;
   /** A pod that is down neither responds nor reloads its files. */
   isDown: boolean;
   files: { readonly leaf: Leaf; readonly trusted: readonly string[] } | undefined;
 }
 
-export const OLD_VERSION = '0.0.1';
 export const DAY_MS = 24 * HOUR_MS;
 
 const BASE = worldOf();
@@ -150,7 +148,6 @@ export class TlsModel {
       revision: hashOf(template),
       isDown: false,
       files: undefined,
-      supportsAuth: !template.spec?.containers?.[0]?.image?.endsWith(OLD_VERSION),
     };
     this.pods.set(name, pod);
     const { trusted, published } = this;
@@ -220,18 +217,13 @@ export class TlsModel {
   #reports(): ReadonlyMap<string, NodeReport> {
     const reports = new Map<string, NodeReport>();
     const operator = this.published.operator?.authority.fingerprint ?? '';
-    for (const [name, { mode, files, isDown, supportsAuth }] of this.pods) {
+    for (const [name, { mode, files, isDown }] of this.pods) {
       const authorities = files?.trusted ?? [];
       const isVerified = this.trusted.includes(files?.leaf.authority.fingerprint ?? '');
       const isAccepted = mode === 'Prefer' || authorities.includes(operator);
       if (isDown || (mode !== 'Off' && !(isVerified && isAccepted))) continue;
       const { isProtected } = this;
-      reports.set(name, {
-        supportsAuth,
-        isProtected,
-        authorities,
-        fingerprint: files?.leaf.fingerprint,
-      });
+      reports.set(name, { isProtected, authorities, fingerprint: files?.leaf.fingerprint });
     }
     return reports;
   }

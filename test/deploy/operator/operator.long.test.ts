@@ -71,30 +71,6 @@ suite('The operator on a control plane', { skip: kube.skip, concurrency: 4 }, ()
   testMutation();
 });
 
-test('the operator works with a CRD that lacks its newest status fields', {
-  skip: kube.skip,
-}, async (t) => {
-  const own = await startControlPlane(kube);
-  const schema = '/spec/versions/0/schema/openAPIV3Schema';
-  const status = `${schema}/properties/status/properties`;
-  const fields = ['clusterVersion', 'volumesDeletedWithCluster', 'prophet/properties/members'];
-  const patched = await own.server.call({
-    method: 'PATCH',
-    path: '/apis/apiextensions.k8s.io/v1/customresourcedefinitions/matrixkvclusters.matrixkv.io',
-    contentType: 'application/json-patch+json',
-    // The rules at the root read these fields.
-    body: [
-      ...fields.map((field) => `${status}/${field}`),
-      `${schema}/x-kubernetes-validations`,
-    ].map((path) => ({ op: 'remove', path })),
-  });
-  const s = await Scenario.open(t, own, 'old-crd');
-  t.after(() => own.server.close());
-  assert.equal(patched.status, 200);
-  await s.runCluster();
-  await s.untilEqual(async () => s.events.includes('OutdatedCRD'), true);
-});
-
 /** No disruption controller runs here, so the test writes the budget's status. */
 async function evictUnreadyPod(s: Scenario): Promise<void> {
   await s.runCluster();

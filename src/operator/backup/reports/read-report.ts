@@ -46,7 +46,7 @@ export async function readReports(
     });
   try {
     const response = await get(COVERAGE_PATH);
-    // The pod runs the release of the nodes, which are upgraded after the operator.
+    // The pod runs the release of the nodes, and that of 0.2.0 has only the metrics.
     if (response.status === 404) return lagsIn(textOf(await get('/metrics')));
     return reportsIn(textOf(response));
   } catch (error) {
