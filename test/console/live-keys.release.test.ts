@@ -22,7 +22,6 @@ import { buildConsole } from './bundle.ts';
 const SAVED = { button: 'Save', result: /Saved as version \d+/ };
 const HOUR_MS = 3_600_000;
 const SCAN = /\/v1\/kv\?/;
-const BATCH = /\/v1\/batch/;
 const WATCH = /\/v1\/watch/;
 
 describe('TTLs and live updates in the key browser', { skip, timeout: 600_000 }, () => {
@@ -147,33 +146,6 @@ describe('TTLs and live updates in the key browser', { skip, timeout: 600_000 },
     assert.deepEqual(await list().locator('.key, .lifetime').allTextContents(), ['lease/a']);
   });
 
-  test('sends the remaining TTL to a cluster without keepTtl, and keeps a lease intact', async (t) => {
-    const json = {
-      error: 'Keeping a TTL needs cluster version 10',
-      code: 'UNSUPPORTED',
-      outcome: 'not-applied',
-    };
-    await page.route(BATCH, (route) =>
-      route.request().postData()?.includes('keepTtl')
-        ? route.fulfill({ status: 501, json })
-        : route.continue(),
-    );
-    t.after(() => page.unroute(BATCH));
-    await using lease = await kv.grant('old/', { ttlMs: HOUR_MS });
-    await kv.put('old/ttl', 'one', { ttlMs: HOUR_MS });
-    await kv.put('old/leased', 'one', { lease });
-    await open({ prefix: 'old/', key: 'old/ttl' });
-    await click(page, 'Edit');
-    await confirm(page, SAVED);
-    assert.ok((await kv.get('old/ttl'))?.ttlMs);
-    await open({ prefix: 'old/', key: 'old/leased' });
-    await click(page, 'Edit');
-    await click(page, 'Save');
-    await untilText(page.getByRole('alert'), 'needs cluster version 10');
-    await click(page, 'Cancel');
-    assert.equal((await kv.get('old/leased'))?.isLeased, true);
-  });
-
   test('says whether the open key has expired or was deleted', async () => {
     await kv.put('gone', 'one');
     await open({ prefix: 'gone', key: 'gone' });
@@ -282,9 +254,9 @@ describe('TTLs and live updates in the key browser', { skip, timeout: 600_000 },
     await untilText(list(), 'pause/off');
   });
 
-  test('can be refreshed by hand if the node has no watch route', async () => {
-    // The node responds to an unknown route as an older release responds to this one.
-    await page.route(WATCH, (route) => route.continue({ url: `${nodes.url(0)}/v1/unknown` }));
+  test('can be refreshed by hand if the node rejects the watch', async () => {
+    const json = { error: 'The range has too many shards', code: 'TOO_LARGE' };
+    await page.route(WATCH, (route) => route.fulfill({ status: 413, json }));
     await open({ prefix: 'old/' });
     await untilState(/^Unavailable: /);
     await kv.put('old/a', '');

@@ -5,12 +5,12 @@ import type { AuthStatus, Identity } from '../../lib/api/admin/auth.ts';
 import { type Access, accessOf } from '../model/access.ts';
 import { securityWarnings } from '../model/health.ts';
 import type { PollSource } from '../model/poller.ts';
-import { hasCode, request } from './request.ts';
+import { request } from './request.ts';
 import { storeToken } from './token.ts';
 
 export const ACCESS: PollSource<Access> = {
   async load(previous) {
-    const access = accessOf((await ifSupported<Identity>('auth/whoami')) ?? { authEnabled: false });
+    const access = accessOf(await request<Identity>('auth/whoami'));
     // Reuse an equal object, because the key browser reloads whenever its identity changes.
     return previous && JSON.stringify(previous) === JSON.stringify(access) ? previous : access;
   },
@@ -20,10 +20,10 @@ export const ACCESS: PollSource<Access> = {
 export const WARNINGS: PollSource<readonly string[]> = {
   async load() {
     const [status, health] = await Promise.all([
-      ifSupported<AuthStatus>('auth/status'),
+      request<AuthStatus>('auth/status'),
       request<NodeHealth>('health'),
     ]);
-    return securityWarnings(status?.nodes ?? [], health);
+    return securityWarnings(status.nodes, health);
   },
   // Poll slowly, because the node calls every other node for the status.
   intervalMs: () => 10_000,
@@ -35,14 +35,4 @@ export async function signIn(token: string): Promise<void> {
   if (!/^[!-~]+$/.test(token)) throw new Error('A token is one word of ASCII characters');
   await request('auth/whoami', { token });
   storeToken(token);
-}
-
-/** A load balancer may pass the request to a node of an older release, which lacks the route. */
-async function ifSupported<T>(path: string): Promise<T | undefined> {
-  try {
-    return await request<T>(path);
-  } catch (error) {
-    if (hasCode(error, 'UNSUPPORTED')) return undefined;
-    throw error;
-  }
 }

@@ -4,7 +4,7 @@
 import { type Bytes, base64Bytes, toBase64, toPercent } from '../model/bytes.ts';
 import { type KeyRange, rangeOfPage } from '../model/key-range.ts';
 import type { Lifetime } from '../model/lifetime.ts';
-import { hasCode, request } from './request.ts';
+import { request } from './request.ts';
 
 export interface ListedKey extends Lifetime {
   readonly key: Bytes;
@@ -33,7 +33,7 @@ export interface Put {
   readonly value: Bytes;
   /** The version that the key must have, where 0 means absent. */
   readonly version: number;
-  /** With `keepTtl`, this is a fallback for a cluster that is too old to keep a TTL. */
+  /** Ignored with `keepTtl`. */
   readonly ttlMs: number | undefined;
   /** The key keeps its TTL or lease. */
   readonly keepTtl: boolean;
@@ -68,13 +68,7 @@ export async function readKey(key: Bytes, known?: Entry): Promise<Entry | undefi
 export async function putKey({ key, value, version, ttlMs, keepTtl }: Put): Promise<number> {
   const condition = version === 0 ? 'absent' : version;
   const put = { type: 'put', key: toBase64(key), value: toBase64(value), if: condition };
-  try {
-    if (keepTtl) return await write({ ...put, keepTtl });
-  } catch (error) {
-    // Below cluster version 10, the remaining TTL can be sent again, but a lease cannot.
-    if (!hasCode(error, 'UNSUPPORTED') || ttlMs === undefined) throw error;
-  }
-  return await write({ ...put, ttlMs });
+  return await write(keepTtl ? { ...put, keepTtl } : { ...put, ttlMs });
 }
 
 /** Deletes only if the key has `version`. */

@@ -22,7 +22,7 @@ export interface FeedOptions<Changes = unknown> {
 const REFRESH_MS = 1_000;
 const REOPEN_MS = 1_000;
 const BACKOFF_MS_MAX = 8_000;
-/** The retry delay after a lasting error. Even that can end, such as with a rolling upgrade. */
+/** The retry delay after a lasting error. Even that can end, such as with a new permission. */
 const UNAVAILABLE_MS = 60_000;
 
 /** Keeps a watch open. Returns a function that closes it. */

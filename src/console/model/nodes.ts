@@ -25,7 +25,7 @@ export interface Topology {
   readonly byStoreId: ReadonlyMap<number, ClusterNode>;
   /** When the console last saw Prophet's term change. */
   readonly electedAtMs?: number | undefined;
-  /** `unknown` if the shards did not respond. Undefined if the cluster cannot be restored. */
+  /** `unknown` if the shards did not respond. */
   readonly restore?: Restore | 'unknown' | undefined;
 }
 
