@@ -7,6 +7,7 @@ import { type ClusterStatus, readSpec } from './cluster/custom-resource.ts';
 import type { NodeEndpoint } from './database/database-view.ts';
 import { Executor, type ExecutorOptions } from './execute/executor.ts';
 import { ObjectWriter } from './execute/object-writer.ts';
+import { writeStatus } from './execute/status-writer.ts';
 import { KINDS, type ObjectKey } from './kube/kube-client.ts';
 import { formatKey, keyOf } from './kube/object-key.ts';
 import { describeOffVolume } from './model/misplaced-data.ts';
@@ -24,7 +25,6 @@ import { type Plan, plan } from './plan/plan.ts';
 import { checkTemplates, checkTemplateTypes } from './plan/template-checks.ts';
 import { retainClaims } from './policies/retain-claims.ts';
 import { invalidSpecStatus } from './status/conditions.ts';
-import { writeStatus } from './status/status-writer.ts';
 
 export interface ControllerOptions
   extends Omit<ExecutorOptions, 'readLive' | 'writer'>,

@@ -1,11 +1,11 @@
 // Writes the status of a cluster. A new reason of Ready or TLSReady is also recorded as an event.
 
 import type { ClusterStatus, MatrixKVCluster } from '../cluster/custom-resource.ts';
-import { applyStatus, hasStatus } from '../execute/object-writer.ts';
 import { KINDS, type KubeClient, KubeError } from '../kube/kube-client.ts';
 import { keyOf } from '../kube/object-key.ts';
 import { conditionOf } from '../model/world.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
+import { applyStatus, hasStatus } from './object-writer.ts';
 
 interface Dependencies {
   readonly kube: KubeClient;
