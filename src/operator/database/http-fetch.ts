@@ -6,17 +6,15 @@ import { type ConnectionOptions, checkServerIdentity } from 'node:tls';
 import type { Clock } from '../../lib/kernel/clock.ts';
 import { checkNodeIdentity } from '../../lib/tls/identity.ts';
 import { readText } from '../kube/http-exchange.ts';
+import { startTimeout } from '../kube/timeout.ts';
 import type { Fetch } from './database-client.ts';
 import type { NodeTls } from './database-view.ts';
 
 export function httpFetch(clock: Clock): Fetch {
   return async (url, { method, body, timeoutMs, lengthMax, tls }) => {
-    const abort = new AbortController();
-    const timer = clock.after(timeoutMs, () =>
-      abort.abort(new Error(`Request timed out after ${timeoutMs} ms`)),
-    );
+    using limit = startTimeout(clock, timeoutMs);
     const headers = body === undefined ? {} : { 'content-type': 'application/json' };
-    const options = { method, headers, signal: abort.signal, ...(tls && tlsOptions(tls)) };
+    const options = { method, headers, signal: limit.signal, ...(tls && tlsOptions(tls)) };
     const request = tls === undefined ? httpRequest : httpsRequest;
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -24,9 +22,7 @@ export function httpFetch(clock: Clock): Fetch {
       });
       return { status: response.statusCode ?? 0, text: await readText(response, lengthMax) };
     } catch (error) {
-      throw abort.signal.aborted ? abort.signal.reason : error;
-    } finally {
-      timer.cancel();
+      throw limit.signal.aborted ? limit.signal.reason : error;
     }
   };
 }

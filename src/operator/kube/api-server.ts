@@ -28,6 +28,7 @@ import {
   transportError,
   watchError,
 } from './responses.ts';
+import { startTimeout } from './timeout.ts';
 
 export interface ApiServer extends KubeClient {
   /** Fails with 409 if the object has changed since its `resourceVersion`. */
@@ -189,7 +190,7 @@ class HttpApiServer implements ApiServer {
     });
     const path = collectionPathOf(kind, where.namespace) + query;
     const what = `Watching ${kind.plural}`;
-    const limit = this.#startTimeout();
+    using limit = startTimeout(this.#clock, this.#timeoutMs);
     try {
       const either = AbortSignal.any([signal, limit.signal]);
       const response = await this.#connections.open({ method: 'GET', path }, either);
@@ -197,8 +198,6 @@ class HttpApiServer implements ApiServer {
       throw responseError(what, await readResponse(response));
     } catch (error) {
       throw transportError(what, error);
-    } finally {
-      limit.cancel();
     }
   }
 
@@ -229,7 +228,7 @@ class HttpApiServer implements ApiServer {
   async #call(exchange: Exchange): Promise<JsonObject> {
     const what = `${exchange.method} ${exchange.path.replace(/\?.*/, '')}`;
     const deadline = this.#clock.now() + this.#timeoutMs;
-    const limit = this.#startTimeout();
+    using limit = startTimeout(this.#clock, this.#timeoutMs);
     try {
       for (;;) {
         const response = await readResponse(await this.#connections.open(exchange, limit.signal));
@@ -242,17 +241,7 @@ class HttpApiServer implements ApiServer {
       }
     } catch (error) {
       throw transportError(what, error);
-    } finally {
-      limit.cancel();
     }
-  }
-
-  #startTimeout(): { readonly signal: AbortSignal; cancel(): void } {
-    const controller = new AbortController();
-    const timer = this.#clock.after(this.#timeoutMs, () => {
-      controller.abort(new Error(`timed out after ${this.#timeoutMs} ms`));
-    });
-    return { signal: controller.signal, cancel: () => timer.cancel() };
   }
 }
 

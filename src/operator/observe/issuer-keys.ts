@@ -4,6 +4,7 @@
 import type { Clock } from '../../lib/kernel/clock.ts';
 import { excerptOf, reasonOf } from '../../lib/kernel/error-text.ts';
 import { type JsonObject, objectsIn, parseObject, stringIn } from '../../lib/kernel/json-reader.ts';
+import { startTimeout } from '../kube/timeout.ts';
 
 /** Short, because after a key rotation new tokens fail until the nodes have the new key. */
 const AGE_MS_MAX = 60_000;
@@ -40,20 +41,15 @@ export class IssuerKeys {
 
   async #get(url: string): Promise<JsonObject> {
     if (!url.startsWith('https://')) throw new Error(`${url} is not an https URL`);
-    const abort = new AbortController();
-    const timer = this.#clock.after(TIMEOUT_MS, () =>
-      abort.abort(new Error(`timed out after ${TIMEOUT_MS} ms`)),
-    );
+    using limit = startTimeout(this.#clock, TIMEOUT_MS);
     try {
       // Reject redirects, because one could lead to plain HTTP.
-      const response = await fetch(url, { redirect: 'error', signal: abort.signal });
+      const response = await fetch(url, { redirect: 'error', signal: limit.signal });
       const text = await readBody(response);
       if (response.ok) return parseObject(text);
       throw new Error(`status ${response.status}: ${excerptOf(text)}`);
     } catch (cause) {
       throw new Error(`GET ${url} failed: ${reasonOf(cause)}`, { cause });
-    } finally {
-      timer.cancel();
     }
   }
 }

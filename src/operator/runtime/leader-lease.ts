@@ -18,6 +18,7 @@ import type { ApiServer } from '../kube/api-server.ts';
 import { KINDS, KubeError, type ObjectKey } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import type { ProcessPorts } from '../kube/process-ports.ts';
+import { startTimeout } from '../kube/timeout.ts';
 
 export interface LeaderLeaseOptions extends ProcessPorts {
   readonly api: Pick<ApiServer, 'get' | 'create' | 'replace'>;
@@ -210,14 +211,9 @@ export class LeaderLease {
   }
 
   async #withTimeout<T>(response: Promise<T>): Promise<T> {
-    const limit = new AbortController();
-    const timer = this.#options.clock.after(CALL_MS, () => limit.abort());
+    using limit = startTimeout(this.#options.clock, CALL_MS);
     const late = (): Error => new KubeError(`Request timed out after ${CALL_MS} ms`, { status: 0 });
-    try {
-      return await unlessAborted(response, limit.signal, late);
-    } finally {
-      timer.cancel();
-    }
+    return await unlessAborted(response, limit.signal, late);
   }
 
   /**
