@@ -47,7 +47,8 @@ export interface ClusterSpec {
   readonly tls: TlsSpec | undefined;
   /** If false, `spec.tls` is missing, and `specInEffect` decides the mode. */
   readonly statesTlsMode: boolean;
-  readonly claimRetention: { readonly whenDeleted: string; readonly whenScaled: string };
+  /** `whenScaled` is Retain. */
+  readonly retainsScaledClaims: boolean;
   readonly awaitsRestore: boolean;
   readonly isSuspended: boolean;
   readonly isPaused: boolean;
@@ -144,10 +145,7 @@ export function readSpec(cluster: MatrixKVCluster): ClusterSpec {
     },
     tls: tls['mode'] === 'Disabled' ? undefined : readTlsSpec(tls),
     statesTlsMode: isObject(spec['tls']),
-    claimRetention: {
-      whenDeleted: text(retention, 'whenDeleted') ?? 'Retain',
-      whenScaled: text(retention, 'whenScaled') ?? 'Delete',
-    },
+    retainsScaledClaims: retention['whenScaled'] === 'Retain',
     awaitsRestore: spec['awaitRestore'] === true,
     isSuspended: spec['suspend'] === true,
     isPaused: spec['paused'] === true,

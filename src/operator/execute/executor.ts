@@ -133,7 +133,7 @@ export class Executor {
     observer.log.info({ cluster: formatKey(keyOf(cluster)), what: message }, 'Executed an action');
     const reason = EVENT_REASONS[action.type];
     if (reason === undefined) return;
-    events.record({ about: cluster, type: 'Normal', reason, message, action: reason });
+    events.record({ about: cluster, type: 'Normal', reason, message });
   }
 
   /** Returns why the step failed or was blocked, or ''. `run` may resolve with such a reason. */

@@ -22,7 +22,7 @@ test('a cache holds the listed objects, and reports every change', async (t) => 
   world.put('b', { phase: 'Running' });
   world.remove('a');
   await world.hears(['set a', 'set b', 'set b', 'gone a']);
-  assert.equal(world.cache.get({ namespace: 'kv', name: 'b' })?.status?.phase, 'Running');
+  assert.equal(Object(world.cache.get({ namespace: 'kv', name: 'b' })).status.phase, 'Running');
   assert.equal(world.cache.list('kv').length, 1);
   assert.equal(world.cache.list('other').length, 0);
 });
@@ -117,7 +117,7 @@ test('a cache keeps only the pruned form of listed and watched objects', async (
   world.put('b', { phase: 'Running' });
   await world.hears(['set a', 'set b']);
   assert.deepEqual(
-    world.cache.list().map(({ status }) => status),
+    world.cache.list().map((pod: Pod) => pod.status),
     [undefined, undefined],
   );
 });
@@ -236,7 +236,7 @@ class World {
   readonly heard: string[] = [];
   readonly uids: (string | undefined)[] = [];
   readonly fake: FakeApiServer;
-  readonly cache: ObjectCache<Pod>;
+  readonly cache: ObjectCache;
   restarts = 0;
 
   private constructor(fake: FakeApiServer, prune: Prune | undefined) {
@@ -245,7 +245,7 @@ class World {
     const count = (): void => {
       this.restarts += 1;
     };
-    this.cache = new ObjectCache<Pod>({
+    this.cache = new ObjectCache({
       // This clock never advances, so no request times out.
       api: connectApiServer({ clock: new HandClock(), timeoutMs: 10_000, credentials }),
       kind: KINDS.pod,

@@ -29,7 +29,7 @@ export interface ObjectCacheOptions extends ProcessPorts, ListOptions {
 }
 
 /** `previous` is the version that an update replaces. A new or deleted object has none. */
-export type Listener<T> = (object: T, change: 'set' | 'gone', previous?: T) => void;
+export type Listener = (object: KubeObject, change: 'set' | 'gone', previous?: KubeObject) => void;
 
 /** A healthy server ends the watch well before this timeout. */
 export const IDLE_TIMEOUT_MS = (WATCH_SECONDS + 30) * 1_000;
@@ -39,11 +39,11 @@ const STEADY_MS = 10_000;
 const BACKOFF_FIRST_MS = 500;
 const BACKOFF_MS_MAX = 30_000;
 
-export class ObjectCache<T extends KubeObject> {
+export class ObjectCache {
   readonly #options: ObjectCacheOptions;
   readonly #where: Where;
-  readonly #objects = new Map<string, T>();
-  readonly #listeners: Listener<T>[] = [];
+  readonly #objects = new Map<string, KubeObject>();
+  readonly #listeners: Listener[] = [];
   readonly #closing = new AbortController();
   #running: Promise<void> | undefined;
   readonly #synced = Promise.withResolvers<void>();
@@ -94,18 +94,18 @@ export class ObjectCache<T extends KubeObject> {
     return this.#lastActivityAt;
   }
 
-  get(key: ObjectKey): T | undefined {
+  get(key: ObjectKey): KubeObject | undefined {
     return this.#objects.get(formatKey(key));
   }
 
-  list(namespace?: string): readonly T[] {
+  list(namespace?: string): readonly KubeObject[] {
     const all = [...this.#objects.values()];
     if (namespace === undefined) return all;
     return all.filter(({ metadata }) => metadata.namespace === namespace);
   }
 
   /** The listener should only enqueue work. */
-  onChange(listener: Listener<T>): void {
+  onChange(listener: Listener): void {
     this.#listeners.push(listener);
   }
 
@@ -220,11 +220,9 @@ export class ObjectCache<T extends KubeObject> {
     const known = this.#objects.get(key);
     if (known !== undefined && known.metadata.uid !== object.metadata.uid) this.#remove(known);
     else if (known?.metadata.resourceVersion === object.metadata.resourceVersion && known) return;
-    // T matches the requested kind and adds only optional fields.
-    const typed = object as T;
     const previous = this.#objects.get(key);
-    this.#objects.set(key, typed);
-    this.#notify(typed, 'set', previous);
+    this.#objects.set(key, object);
+    this.#notify(object, 'set', previous);
   }
 
   #remove(object: KubeObject): void {
@@ -234,7 +232,7 @@ export class ObjectCache<T extends KubeObject> {
     this.#notify(known, 'gone');
   }
 
-  #notify(object: T, change: 'set' | 'gone', previous?: T): void {
+  #notify(object: KubeObject, change: 'set' | 'gone', previous?: KubeObject): void {
     for (const listener of this.#listeners) {
       try {
         listener(object, change, previous);

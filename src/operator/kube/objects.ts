@@ -94,10 +94,6 @@ export interface Pod extends KubeObject {
   readonly spec?: {
     readonly nodeName?: string;
     readonly containers?: readonly Container[];
-    readonly volumes?: readonly {
-      readonly name: string;
-      readonly persistentVolumeClaim?: { readonly claimName: string };
-    }[];
   };
   readonly status?: {
     readonly phase?: string;
@@ -150,11 +146,6 @@ export interface NodeSelectorTerm {
 
 export interface PersistentVolume extends KubeObject {
   readonly spec?: {
-    readonly claimRef?: {
-      readonly namespace?: string;
-      readonly name?: string;
-      readonly uid?: string;
-    };
     readonly nodeAffinity?: {
       readonly required?: { readonly nodeSelectorTerms: readonly NodeSelectorTerm[] };
     };
@@ -193,7 +184,6 @@ export interface StatefulSet extends KubeObject {
   readonly status?: {
     readonly observedGeneration?: number;
     readonly replicas?: number;
-    readonly readyReplicas?: number;
     readonly updateRevision?: string;
   };
 }

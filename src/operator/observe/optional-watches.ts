@@ -27,10 +27,10 @@ const RETRY_MS = 10_000;
 export class OptionalWatches {
   readonly #options: OptionalWatchesOptions;
   readonly #reporting: Reporting;
-  readonly #caches: ObjectCache<KubeObject>[] = [];
+  readonly #caches: ObjectCache[] = [];
   readonly #closing = new AbortController();
   readonly #starts: Promise<void>[] = [];
-  readonly #unavailable = new Set<ObjectCache<KubeObject>>();
+  readonly #unavailable = new Set<ObjectCache>();
 
   constructor(options: OptionalWatchesOptions, reporting: Reporting) {
     this.#options = options;
@@ -39,7 +39,7 @@ export class OptionalWatches {
 
   watch(
     scope: { readonly kind: Kind; readonly labelSelector?: string },
-    listener: Listener<KubeObject>,
+    listener: Listener,
   ): void {
     const { namespaces } = this.#options;
     for (const namespace of namespaces.length > 0 ? namespaces : [undefined]) {
@@ -77,7 +77,7 @@ export class OptionalWatches {
     await Promise.all([...this.#caches.map((cache) => cache.close()), ...this.#starts]);
   }
 
-  async #startWhenAvailable(cache: ObjectCache<KubeObject>, where: Where): Promise<void> {
+  async #startWhenAvailable(cache: ObjectCache, where: Where): Promise<void> {
     const { api, clock, observer } = this.#options;
     const { warning, onCount } = this.#reporting;
     const { signal } = this.#closing;

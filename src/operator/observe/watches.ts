@@ -14,12 +14,12 @@ export interface WatchesOptions extends OptionalWatchesOptions {
   /** Called when an object of this cluster changes. */
   readonly onChange: (key: ObjectKey) => void;
   /** Also called when the MatrixKVCluster itself changes. */
-  readonly onClusterChange?: Listener<KubeObject>;
+  readonly onClusterChange?: Listener;
 }
 
 export class Watches implements ObjectSource {
-  readonly caches: readonly ObjectCache<KubeObject>[];
-  readonly #byScope = new Map<string, ObjectCache<KubeObject>>();
+  readonly caches: readonly ObjectCache[];
+  readonly #byScope = new Map<string, ObjectCache>();
   readonly #hasNamespaces: boolean;
 
   constructor(options: WatchesOptions) {
@@ -70,12 +70,12 @@ export class Watches implements ObjectSource {
     return this.#cacheOf(kind, namespace).list(namespace);
   }
 
-  #register(cache: ObjectCache<KubeObject>, namespace: string | undefined): void {
+  #register(cache: ObjectCache, namespace: string | undefined): void {
     this.#byScope.set(`${cache.kind.plural}/${namespace ?? ''}`, cache);
   }
 
   /** Throws if the cache has not synced, or the operator would try to recreate every object. */
-  #cacheOf(kind: Kind, namespace: string | undefined): ObjectCache<KubeObject> {
+  #cacheOf(kind: Kind, namespace: string | undefined): ObjectCache {
     const scope = kind.isNamespaced && this.#hasNamespaces ? (namespace ?? '') : '';
     const cache = this.#byScope.get(`${kind.plural}/${scope}`);
     if (cache?.isSynced === true) return cache;

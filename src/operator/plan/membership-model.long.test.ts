@@ -71,7 +71,7 @@ function assertMatchesSpec({ world, members, pods }: MembershipModel): void {
     names.map((name) => `${name} Voter`),
   );
   assert.deepEqual([...pods.keys()].sort(), names);
-  if (world.spec.claimRetention.whenScaled === 'Retain') return;
+  if (world.spec.retainsScaledClaims) return;
   const claims = world.claims.filter(({ metadata }) => !metadata.deletionTimestamp);
   assert.equal(claims.length, names.length + world.spec.data.replicas);
 }

@@ -57,7 +57,7 @@ test('a PVC is kept unless every condition for its deletion holds', () => {
   const controller = { apiVersion: 'v1', kind: 'Backup', name: 'b', uid: 'b', controller: true };
   const cases: Readonly<Record<string, World>> = {
     'whenScaled is Retain': withSpec({
-      claimRetention: { whenDeleted: 'Delete', whenScaled: 'Retain' },
+      retainsScaledClaims: true,
     }),
     'the cluster is paused': withSpec({ isPaused: true }),
     'the cluster is suspended': withSpec({ isSuspended: true }),

@@ -12,7 +12,7 @@ import { setOf, storeOn, trustedDatabaseOf, type World } from '../model/world.ts
 
 export function deleteClaims(world: World): readonly Action[] {
   const isTrusted = trustedDatabaseOf(world) !== undefined;
-  if (!isTrusted || world.spec.claimRetention.whenScaled !== 'Delete') return [];
+  if (!isTrusted || world.spec.retainsScaledClaims) return [];
   return world.claims.flatMap((claim) => deleteIfReleased(world, claim));
 }
 

@@ -15,10 +15,10 @@ const MINUTE_MS = 60_000;
 
 test('an event names what happened to which object, in its namespace', async (t) => {
   const world = await World.open(t);
-  world.record({ message: 'The volume of demo-data-1 was replaced', action: 'Replace' });
+  world.record({ message: 'The volume of demo-data-1 was replaced' });
   await world.until(1);
   const { reason, action, note, regarding, type, series } = world.events()[0] ?? {};
-  assert.deepEqual([type, reason, action], ['Normal', 'Tried', 'Replace']);
+  assert.deepEqual([type, reason, action], ['Normal', 'Tried', 'Tried']);
   assert.equal(note, 'The volume of demo-data-1 was replaced');
   assert.equal(Object(regarding).uid, 'uid of demo');
   assert.equal(series, undefined);

@@ -19,8 +19,6 @@ export interface EventInput {
   /** One CamelCase word, such as `VolumeReplaced`. */
   readonly reason: string;
   readonly message: string;
-  /** What the operator did or attempted, in one word. Defaults to the reason. */
-  readonly action?: string;
 }
 
 export interface EventRecorderOptions extends ProcessPorts {
@@ -63,11 +61,11 @@ export class EventRecorder {
 
   record(input: EventInput): void {
     if (this.#isClosed) return;
-    const { about, type, reason, message, action } = input;
+    const { about, type, reason, message } = input;
     const now = this.#options.clock.now();
     this.#forgetOld(now);
     const object = `${about.kind} ${formatKey(keyOf(about))} ${about.metadata.uid} ${reason}`;
-    const id = JSON.stringify([object, type, reason, message, action]);
+    const id = JSON.stringify([object, type, reason, message]);
     const known = this.#series.get(id);
     if (known !== undefined) {
       this.#repeat(known, now);
@@ -141,7 +139,7 @@ export class EventRecorder {
     }
   }
 
-  #eventOf({ about, type, reason, message, action }: EventInput, eventTime: string): KubeObject {
+  #eventOf({ about, type, reason, message }: EventInput, eventTime: string): KubeObject {
     const { random, identity } = this.#options;
     const { kind, apiVersion } = KINDS.event;
     const { name, namespace, uid, resourceVersion } = about.metadata;
@@ -159,7 +157,7 @@ export class EventRecorder {
       eventTime,
       type,
       reason: reason.slice(0, WORD_LENGTH_MAX),
-      action: (action ?? reason).slice(0, WORD_LENGTH_MAX),
+      action: reason.slice(0, WORD_LENGTH_MAX),
       note: storableText(message, NOTE_BYTES_MAX),
       regarding: {
         apiVersion: about.apiVersion,
