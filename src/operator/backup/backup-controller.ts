@@ -1,6 +1,6 @@
 // Reconciles one MatrixKVBackup or MatrixKVRestore.
 
-import type { OwnerAdmissions } from '../execute/admissions.ts';
+import type { Admissions } from '../execute/object-writer.ts';
 import { applyStatus, deleteObject, hasStatus, writeObject } from '../execute/object-writer.ts';
 import { KINDS, type Kind, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
 import { keyOf } from '../kube/object-key.ts';
@@ -21,7 +21,7 @@ import { tieOf } from './saved-tenant.ts';
 import { withVerification } from './verification/plan-verification.ts';
 
 export interface BackupControllerOptions extends Sources {
-  readonly admissions: OwnerAdmissions;
+  readonly admissions: Admissions;
   /** Whether the shared pod of a backup runs. Undefined until its pool has seen the spec. */
   readonly poolProcessOf: (backup: Resource) => Finding | undefined;
   readonly events: Pick<EventRecorder, 'record'>;

@@ -5,7 +5,7 @@ import { must } from '../../lib/kernel/assert.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
 import { LABELS } from '../cluster/names.ts';
 import { clusterKeyOf } from '../cluster/spec-fields.ts';
-import { Admissions } from '../execute/admissions.ts';
+import type { Admissions } from '../execute/object-writer.ts';
 import type { BackedUp } from '../keyspace/backed-up.ts';
 import { firstOwnerOf, type MatrixKVKeyspace } from '../keyspace/resource.ts';
 import { KINDS, type Kind, type ObjectKey } from '../kube/kube-client.ts';
@@ -41,7 +41,7 @@ const POOL_START_POLL_MS = 10_000;
 
 export class BackupOperator {
   readonly #options: BackupOperatorOptions;
-  readonly #admissions = new Admissions();
+  readonly #admissions = new Map<string, Admissions>();
   readonly #members = new PoolMembers();
   readonly #reports: Reports;
   readonly #queue: WorkQueue;
@@ -137,14 +137,14 @@ export class BackupOperator {
     const options: BackupControllerOptions = {
       ...this.#options,
       kube: this.#options.api,
-      admissions: this.#admissions.of(item),
+      admissions: this.#admissions.getOrInsert(item, new Map()),
       reports: this.#reports,
       cached: (one) => this.#watches.list(one),
       poolProcessOf: (backup) => this.#members.processOf(backup),
     };
     if (kind === KINDS.cluster) return await this.#reconcilePools({ item, key }, options);
     const plan = await reconcileResource({ kind, key }, options);
-    if (plan === undefined) this.#admissions.forget(item);
+    if (plan === undefined) this.#admissions.delete(item);
     if (plan?.requeueAfterMs !== undefined) this.#queue.addAfter(item, plan.requeueAfterMs);
     if (kind !== KINDS.backup) return;
     this.#options.gauges.replace(item, plan ? backupGaugesOf(key, plan.status) : []);
@@ -163,7 +163,7 @@ export class BackupOperator {
       const report = this.#reports.record(state.backup, state.report);
       if (this.#members.update({ ...state, report })) this.#add(KINDS.backup, keyOf(state.backup));
     }
-    if (states.length === 0) this.#admissions.forget(item);
+    if (states.length === 0) this.#admissions.delete(item);
     else this.#queue.addAfter(item, states.some(isStarting) ? POOL_START_POLL_MS : POOL_POLL_MS);
   }
 }

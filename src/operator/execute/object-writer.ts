@@ -14,13 +14,20 @@ import { storableText } from '../kube/storable-text.ts';
 import { hashOf } from '../objects/hash.ts';
 import { admissionOf } from '../objects/is-covered.ts';
 import { describeConflict } from '../observe/conflicts.ts';
-import { Admissions, type OwnerAdmissions } from './admissions.ts';
 import { recreateSet } from './recreate-set.ts';
+
+/**
+ * What the API server stored for each applied object of one resource, by kind and name. It may
+ * round a value, and a mutating webhook may change one, so an object can differ from the desired
+ * one forever. Such an object is up to date while it equals the response to the last apply. A
+ * restarted operator has no responses, so it applies the object once more, which changes nothing.
+ */
+export type Admissions = Map<string, string>;
 
 export class ObjectWriter {
   readonly #kube: KubeClient;
   readonly #clock: Clock;
-  readonly #admissions = new Admissions();
+  readonly #admissions = new Map<string, Admissions>();
 
   constructor({ kube, clock }: { readonly kube: KubeClient; readonly clock: Clock }) {
     this.#kube = kube;
@@ -32,16 +39,16 @@ export class ObjectWriter {
     await writeObject(desired, {
       kube: this.#kube,
       conflictOf: (live) => (isOwnObject(live, cluster) ? '' : describeConflict(live, cluster)),
-      admissions: this.#admissions.of(formatKey(keyOf(cluster))),
+      admissions: this.#admissions.getOrInsert(formatKey(keyOf(cluster)), new Map()),
     });
   }
 
   admissionsOf(clusterKey: string): ReadonlySet<string> {
-    return new Set(this.#admissions.of(clusterKey).values());
+    return new Set(this.#admissions.get(clusterKey)?.values());
   }
 
   forget(clusterKey: string): void {
-    this.#admissions.forget(clusterKey);
+    this.#admissions.delete(clusterKey);
   }
 }
 
@@ -49,7 +56,7 @@ interface WriteOptions {
   readonly kube: KubeClient;
   /** Returns why an existing object is foreign, or '' if it is not. */
   readonly conflictOf: (live: KubeObject) => string;
-  readonly admissions: OwnerAdmissions;
+  readonly admissions: Admissions;
 }
 
 /** The limit of a message in every CRD. */

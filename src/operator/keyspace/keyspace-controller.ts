@@ -11,8 +11,8 @@ import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { clusterKeyOf, clusterNameOf, HOUR_MS, MINUTE_MS } from '../cluster/spec-fields.ts';
 import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
 import { type DatabaseClient, describeFailure } from '../database/database-client.ts';
-import type { Admissions } from '../execute/admissions.ts';
 import { signCertificate, validity } from '../execute/certificates.ts';
+import type { Admissions } from '../execute/object-writer.ts';
 import { applyStatus, deleteObject, hasStatus, writeObject } from '../execute/object-writer.ts';
 import { KINDS, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
@@ -68,7 +68,8 @@ import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 export interface KeyspaceControllerOptions {
   readonly clock: Clock;
   readonly kube: KubeClient;
-  readonly admissions: Admissions;
+  /** By the key of the resource. */
+  readonly admissions: Map<string, Admissions>;
   readonly database: DatabaseClient;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly gauges: Pick<StatusGauges, 'replace'>;
@@ -102,7 +103,7 @@ export async function reconcileKeyspace(
   const isDeleted = resource?.metadata.deletionTimestamp !== undefined;
   if (resource === undefined || (isDeleted && !resource.metadata.finalizers?.includes(FINALIZER))) {
     exportReady(key, { ...options, ready: undefined, cluster: undefined });
-    options.admissions.forget(formatKey(key));
+    options.admissions.delete(formatKey(key));
     return undefined;
   }
   const context = { ...options, resource, full: NOT_REPORTED };
@@ -313,7 +314,7 @@ async function write(
       ? isCertificateOf(live, context)
       : isObjectOf(live, resource);
   const conflictOf = (live: KubeObject): string => (isOwn(live) ? '' : describeForeign(live));
-  const admissions = context.admissions.of(formatKey(keyOf(resource)));
+  const admissions = context.admissions.getOrInsert(formatKey(keyOf(resource)), new Map());
   await writeObject(object, { kube, conflictOf, admissions });
 }
 

@@ -9,7 +9,6 @@ import { LABELS } from '../cluster/names.ts';
 import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import type { DatabaseClient } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
-import { Admissions } from '../execute/admissions.ts';
 import { KINDS, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -45,7 +44,7 @@ export class KeyspaceOperator {
       namespaces.length === 0 || namespaces.includes(namespace);
     const readCluster: typeof options.readCluster = async (key) =>
       isWatched(key) ? await options.readCluster(key) : undefined;
-    const common = { ...options, kube, readCluster, admissions: new Admissions() };
+    const common = { ...options, kube, readCluster, admissions: new Map() };
     const locks = new ResourceLocks();
     this.#sweeper = new KeyspaceSweeper({
       ...common,
@@ -127,7 +126,7 @@ export class KeyspaceOperator {
   }
 
   #addAll(cluster: ObjectKey): void {
-    for (const key of this.#watches.keysOf(KINDS.keyspace, cluster)) this.#add(key);
+    for (const one of this.#watches.resourcesOf(KINDS.keyspace, cluster)) this.#add(keyOf(one));
   }
 
   #add(key: ObjectKey): void {

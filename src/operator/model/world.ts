@@ -114,13 +114,14 @@ export function claimOf(world: Pick<World, 'claims'>, pod: Pod): VolumeClaim | u
 }
 
 /** Whether the pod's PVC is being deleted. Its volume then lasts only as long as the pod. */
-export function isClaimTerminating(world: World, pod: Pod): boolean {
-  return claimOf(world, pod)?.metadata.deletionTimestamp !== undefined;
+export function isClaimTerminating({ claims }: World, pod: string): boolean {
+  const claim = claims.find(({ metadata }) => metadata.name === claimName(pod));
+  return claim?.metadata.deletionTimestamp !== undefined;
 }
 
 /** True if deleting the pod would delete its data too. */
 export function wouldLoseData(world: World, pod: Pod): boolean {
-  return isOffVolume(pod) || isClaimTerminating(world, pod);
+  return isOffVolume(pod) || isClaimTerminating(world, pod.metadata.name);
 }
 
 /** The operator reads only the volumes of unschedulable pods. */

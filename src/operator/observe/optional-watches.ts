@@ -6,7 +6,7 @@ import { clusterKeyOf } from '../cluster/spec-fields.ts';
 import type { ApiServer } from '../kube/api-server.ts';
 import { type Kind, KubeError, type ObjectKey, type Where } from '../kube/kube-client.ts';
 import { type Listener, ObjectCache } from '../kube/object-cache.ts';
-import { formatKey, keyOf } from '../kube/object-key.ts';
+import { formatKey } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import type { ProcessPorts } from '../kube/process-ports.ts';
 
@@ -37,10 +37,7 @@ export class OptionalWatches {
     this.#reporting = reporting;
   }
 
-  watch(
-    scope: { readonly kind: Kind; readonly labelSelector?: string },
-    listener: Listener,
-  ): void {
+  watch(scope: { readonly kind: Kind; readonly labelSelector?: string }, listener: Listener): void {
     const { namespaces } = this.#options;
     for (const namespace of namespaces.length > 0 ? namespaces : [undefined]) {
       const cache = new ObjectCache({ ...this.#options, ...scope, namespace });
@@ -66,10 +63,6 @@ export class OptionalWatches {
     return this.list(kind).filter(
       (resource) => formatKey(clusterKeyOf(resource)) === formatKey(cluster),
     );
-  }
-
-  keysOf(kind: Kind, cluster: ObjectKey): readonly ObjectKey[] {
-    return this.resourcesOf(kind, cluster).map(keyOf);
   }
 
   async close(): Promise<void> {

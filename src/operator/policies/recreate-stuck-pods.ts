@@ -46,7 +46,7 @@ function describeStuck(world: World, pod: Pod, isMember: boolean): string | unde
   const failure = failureOf(world, pod);
   if (failure !== undefined && UNFIXABLE.has(failure.kind)) return undefined;
   if (pod.spec?.nodeName === undefined) return failure?.text;
-  if (isClaimTerminating(world, pod)) return undefined;
+  if (isClaimTerminating(world, pod.metadata.name)) return undefined;
   const node = nodeContainerOf(pod);
   if (node?.state?.running !== undefined) {
     const isUnready = node.started === true && !node.ready && isOverdue(world, pod);

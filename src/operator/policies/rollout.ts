@@ -101,10 +101,10 @@ function describeBlocker(world: World, component: Component, next: Pod): string 
     });
     if (blocker !== undefined) return `pod ${blocker.metadata.name} is not ready yet`;
   }
-  if (isClaimTerminating(world, next)) {
-    return `the PVC of pod ${next.metadata.name} is being deleted, so a restart would delete its volume`;
-  }
   const { name } = next.metadata;
+  if (isClaimTerminating(world, name)) {
+    return `the PVC of pod ${name} is being deleted, so a restart would delete its volume`;
+  }
   return component === 'data'
     ? describeDataBlocker(database, name)
     : describeMemberBlocker(world, name);

@@ -4,7 +4,7 @@
 // change at any time.
 
 import type { OperationType } from '../cluster/custom-resource.ts';
-import { claimName, ordinalOf, peerAddress } from '../cluster/names.ts';
+import { ordinalOf, peerAddress } from '../cluster/names.ts';
 import type { MemberView } from '../database/database-view.ts';
 import type { Action } from '../model/actions.ts';
 import {
@@ -15,7 +15,7 @@ import {
   membersOf,
 } from '../model/membership.ts';
 import { isOverdue } from '../model/pod-state.ts';
-import { isReady, podNamed, podsOf, type World } from '../model/world.ts';
+import { isClaimTerminating, isReady, podNamed, podsOf, type World } from '../model/world.ts';
 import { describeMajorityBlocker } from './member-changes.ts';
 import type { Move, Step } from './policy.ts';
 
@@ -85,11 +85,6 @@ function describeLeftover(world: World, name: string): string {
     pod !== undefined &&
     (pod.metadata.deletionTimestamp !== undefined || ordinalOf(name) >= memberCountOf(world));
   return isStopping ? 'its previous pod is still stopping' : '';
-}
-
-function isClaimTerminating({ claims }: World, pod: string): boolean {
-  const claim = claims.find(({ metadata }) => metadata.name === claimName(pod));
-  return claim?.metadata.deletionTimestamp !== undefined;
 }
 
 function waitForChange(world: World, member: MemberView, members: readonly MemberView[]): Move {

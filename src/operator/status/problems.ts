@@ -94,7 +94,7 @@ export function outagesOf(world: World): readonly Problem[] {
 function podProblems(world: World, pod: Pod, component: Component): readonly Problem[] {
   const { name } = pod.metadata;
   const problems = isReady(pod) ? [] : [describeUnready(world, pod, component)];
-  if (!isClaimTerminating(world, pod)) return problems;
+  if (!isClaimTerminating(world, name)) return problems;
   const { operation } = world.cluster.status ?? {};
   if (operation?.type === 'MoveVolume' && pod.metadata.deletionTimestamp) return problems;
   const text = `the PVC of pod ${name} is being deleted: its volume will be lost when the pod stops`;
