@@ -2,11 +2,12 @@
 // no values.
 
 import type { ComponentChildren } from 'preact';
-import { useCallback, useLayoutEffect, useState } from 'preact/hooks';
+import { useCallback, useState } from 'preact/hooks';
 import type { KeyPage, PageStart } from '../api/keys-api.ts';
 import type { Bytes } from '../model/bytes.ts';
 import { formatKey, parseKey } from '../model/key-notation.ts';
-import { Card, Empty, KeyInput, KeyText, Pending } from '../ui/elements.tsx';
+import { Card, Empty, KeyText, Pending } from '../ui/elements.tsx';
+import { Lookup } from '../ui/lookup.tsx';
 import { keysLink } from '../ui/route.ts';
 import { useSession } from '../ui/session.ts';
 import { Pager } from '../ui/table.tsx';
@@ -44,19 +45,11 @@ export function KeyBrowser({ children, ...props }: ListProps & { children: Compo
 
 function PrefixForm({ keyspace, prefix }: ListProps) {
   const { reloadKeys } = useSession();
-  const [text, setText] = useState(prefix);
-  useLayoutEffect(() => setText(prefix), [prefix]);
-  const submit = (event: Event): void => {
-    event.preventDefault();
+  const submit = (text: string): void => {
     if (text === prefix) reloadKeys();
     else location.hash = keysLink({ keyspace, prefix: text });
   };
-  return (
-    <form onSubmit={submit}>
-      <KeyInput aria-label="Prefix" placeholder="Prefix" value={text} onInput={setText} />
-      <button type="submit">List</button>
-    </form>
-  );
+  return <Lookup label="Prefix" action="List" value={prefix} onSubmit={submit} />;
 }
 
 function KeyList({ keyspace, list, prefix, selected, live }: ListProps) {

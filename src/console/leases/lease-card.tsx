@@ -9,9 +9,9 @@ import { formatKey } from '../model/key-notation.ts';
 import { formatTtl } from '../model/lifetime.ts';
 import { Button, Card, Empty, Facts, KeyText, Pending } from '../ui/elements.tsx';
 import { usePoll } from '../ui/hooks.ts';
+import { Lookup, polling } from '../ui/lookup.tsx';
 import { keysLink } from '../ui/route.ts';
 import { type Column, Table } from '../ui/table.tsx';
-import { Lookup, polling } from './lookup.tsx';
 
 interface LeaseProps {
   readonly id: string;

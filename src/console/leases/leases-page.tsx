@@ -7,11 +7,11 @@ import { covers } from '../model/access.ts';
 import { formatKey, parseKey } from '../model/key-notation.ts';
 import { Card, Empty, KeyText, PageHeader, Pending } from '../ui/elements.tsx';
 import { usePoll } from '../ui/hooks.ts';
+import { Lookup, polling } from '../ui/lookup.tsx';
 import { useSession } from '../ui/session.ts';
 import { Pager } from '../ui/table.tsx';
 import { LeaseCard } from './lease-card.tsx';
 import { LockCard } from './lock-card.tsx';
-import { Lookup, polling } from './lookup.tsx';
 
 export function LeasesPage() {
   const { readable, writable } = useSession().access;

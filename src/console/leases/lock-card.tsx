@@ -6,8 +6,8 @@ import type { Bytes } from '../model/bytes.ts';
 import { parseKey } from '../model/key-notation.ts';
 import { Card, Empty, KeyText, Notice, Pending } from '../ui/elements.tsx';
 import { usePoll } from '../ui/hooks.ts';
+import { Lookup, polling } from '../ui/lookup.tsx';
 import { type Column, Table } from '../ui/table.tsx';
-import { Lookup, polling } from './lookup.tsx';
 
 interface Row {
   readonly role: string;

@@ -1,8 +1,8 @@
-// The form in the header of each card, and the polling of what it names.
+// The form in the header of a card, and the polling of a lease or lock that it names.
 
 import { useLayoutEffect, useState } from 'preact/hooks';
 import type { PollSource } from '../model/poller.ts';
-import { KeyInput } from '../ui/elements.tsx';
+import { KeyInput } from './elements.tsx';
 
 interface LookupProps {
   readonly label: string;
