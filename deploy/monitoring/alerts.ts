@@ -228,17 +228,12 @@ function resourceAlerts(): readonly Alert[] {
 function keyspaceAlerts(): readonly Alert[] {
   // Not by node, because the leader of the keyspace may change.
   const byLimit = `max by (${CLUSTER_LABELS}, keyspace, limit)`;
-  const unnamed = `matrixkv_keyspace_quota_ratio unless on (${NODE_LABELS}) matrixkv_keyspace_fill_ratio`;
-  const keyspace = `{{ with $labels.keyspace }}Keyspace {{ . }}{{ else }}A keyspace{{ end }} of ${CLUSTER_NAME}`;
+  const keyspace = `Keyspace {{ $labels.keyspace }} of ${CLUSTER_NAME}`;
   return [
     {
       name: 'MatrixKVKeyspaceFilling',
       severity: 'warning',
-      // Older nodes export only the fullest of their keyspaces.
-      when: [
-        `${byLimit} (matrixkv_keyspace_fill_ratio) >= 0.9`,
-        `max ${BY_CLUSTER} (${unnamed}) >= 0.9`,
-      ],
+      when: [`${byLimit} (matrixkv_keyspace_fill_ratio) >= 0.9`],
       for: '5m',
       summary: 'A MatrixKV keyspace is approaching its quota.',
       description: `${keyspace} uses {{ $value | humanizePercentage }} of its {{ if eq $labels.limit "index" }}index limit{{ else }}quota{{ end }}.`,
@@ -348,7 +343,6 @@ function securityAlerts(): readonly Alert[] {
   ];
 }
 
-/** Older nodes export no lifetime. For them, an operator knows whether renewal is overdue. */
 function expiresWithin(limit: {
   readonly lifetimeDivisor: number;
   readonly daysMax: number;
@@ -356,11 +350,7 @@ function expiresWithin(limit: {
   const secondsLeft = `min ${BY_NODE} (matrixkv_tls_certificate_expiry_timestamp_seconds) - time()`;
   const lifetime = `max ${BY_NODE} (matrixkv_tls_certificate_lifetime_seconds)`;
   const secondsMax = `${limit.daysMax} * 86400`;
-  const renewed = clustersOf(`${clusterCondition('TLSReady')} == 1`);
-  return [
-    `${secondsLeft} < clamp_max(${lifetime} / ${limit.lifetimeDivisor}, ${secondsMax})`,
-    `${secondsLeft} < ${secondsMax} unless ${lifetime} unless ${ON_CLUSTER} ${renewed}`,
-  ];
+  return [`${secondsLeft} < clamp_max(${lifetime} / ${limit.lifetimeDivisor}, ${secondsMax})`];
 }
 
 function backupAlert(): Alert {

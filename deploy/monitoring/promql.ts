@@ -20,10 +20,8 @@ export function select(metric: string, ...matchers: readonly string[]): string {
   return all === '' ? metric : `${metric}{${all}}`;
 }
 
-/** Prophet's leader. Older releases have no `is_leader`, but only their leader counts shards. */
 export function prophetLeader(scope: string): string {
-  const isLeader = select('matrixkv_prophet_is_leader', scope);
-  return `(${isLeader} == 1 or ${select('matrixkv_prophet_shards', scope)} > 0)`;
+  return `(${select('matrixkv_prophet_is_leader', scope)} == 1)`;
 }
 
 /**
@@ -106,8 +104,7 @@ interface Grouping {
 
 function onProphetLeader(series: string, { scope = CLUSTER, by: labels }: Grouping): string {
   const isReady = select('matrixkv_prophet_view_ready', scope);
-  const olderLeader = `${select('matrixkv_prophet_shards', scope)} > 0 unless ${isReady}`;
-  return `max${by(labels)} (${series} and on (${NODE_LABELS}) (${isReady} == 1 or ${olderLeader}))`;
+  return `max${by(labels)} (${series} and on (${NODE_LABELS}) (${isReady} == 1))`;
 }
 
 function seriesOf(metric: string, { scope = NODES, where = '' }: Grouping): string {

@@ -159,17 +159,6 @@ tests:
         exp_samples:
           - {labels: '{alertname="MatrixKVShardWithoutLeader",severity="critical",matrixkv_cluster="a"}', value: 1}
 
-  - name: MatrixKVShardWithoutLeader fires on a release that has no matrixkv_prophet_view_ready
-    interval: 1m
-    input_series:
-      - {series: 'matrixkv_prophet_shards{matrixkv_cluster="a",instance="n0"}', values: 9x40}
-      - {series: 'matrixkv_prophet_shards_without_leader{matrixkv_cluster="a",instance="n0"}', values: 0 2x39}
-    promql_expr_test:
-      - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
-        eval_time: 4m
-        exp_samples:
-          - {labels: '{alertname="MatrixKVShardWithoutLeader",severity="critical",matrixkv_cluster="a"}', value: 1}
-
   - name: MatrixKVShardWithoutLeader fires from a node's view while Prophet has no leader
     interval: 1m
     input_series:
@@ -324,12 +313,12 @@ tests:
         exp_samples:
           - {labels: '{alertname="MatrixKVProphetWithoutLeader",severity="critical",namespace="kv",matrixkv_cluster="a"}', value: 1}
 
-  - name: MatrixKVProphetWithoutLeader is silent during a failover to a node of an older release
+  - name: MatrixKVProphetWithoutLeader is silent during a failover
     interval: 1m
     input_series:
       - {series: 'matrixkv_store_shards{matrixkv_cluster="a",instance="n0"}', values: 1x40}
       - {series: 'matrixkv_prophet_is_leader{matrixkv_cluster="a",instance="n0"}', values: 1 0x39}
-      - {series: 'matrixkv_prophet_shards{matrixkv_cluster="a",instance="n1"}', values: 0 0 9x38}
+      - {series: 'matrixkv_prophet_is_leader{matrixkv_cluster="a",instance="n1"}', values: 0 0 1x38}
     promql_expr_test: *silent
 
   - name: MatrixKVDiskFilling fires as a warning for a crowded disk
@@ -456,24 +445,23 @@ tests:
   - name: MatrixKVKeyspaceFilling fires although the leader changes
     interval: 1m
     input_series:
-      - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95x2 0x37}
-      - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n1"}', values: 0x2 0.95x37}
+      - {series: 'matrixkv_keyspace_fill_ratio{matrixkv_cluster="a",instance="n0",keyspace="k",limit="quota"}', values: 0.95x2 0x37}
+      - {series: 'matrixkv_keyspace_fill_ratio{matrixkv_cluster="a",instance="n1",keyspace="k",limit="quota"}', values: 0x2 0.95x37}
     promql_expr_test:
       - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
         eval_time: 5m
         exp_samples:
-          - {labels: '{alertname="MatrixKVKeyspaceFilling",severity="warning",matrixkv_cluster="a"}', value: 1}
+          - {labels: '{alertname="MatrixKVKeyspaceFilling",severity="warning",matrixkv_cluster="a",keyspace="k",limit="quota"}', value: 1}
 
   - name: MatrixKVKeyspaceFilling is silent when a compaction frees the space
     interval: 1m
     input_series:
-      - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95 0.95 0.5x37}
+      - {series: 'matrixkv_keyspace_fill_ratio{matrixkv_cluster="a",instance="n0",keyspace="k",limit="quota"}', values: 0.95 0.95 0.5x37}
     promql_expr_test: *silent
 
-  - name: MatrixKVKeyspaceFilling fires once, and names the keyspace and the limit
+  - name: MatrixKVKeyspaceFilling fires, and names the keyspace and the limit
     interval: 1m
     input_series:
-      - {series: 'matrixkv_keyspace_quota_ratio{matrixkv_cluster="a",instance="n0"}', values: 0.95x40}
       - {series: 'matrixkv_keyspace_fill_ratio{matrixkv_cluster="a",instance="n0",keyspace="k",limit="index"}', values: 0.95x40}
       - {series: 'matrixkv_keyspace_fill_ratio{matrixkv_cluster="a",instance="n0",keyspace="k",limit="quota"}', values: 0.05x40}
     promql_expr_test:
@@ -588,6 +576,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 1123200x40}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="a",instance="n1"}', values: 7776000x40}
     promql_expr_test:
       - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -598,6 +587,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 80000x40}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="a",instance="n1"}', values: 7776000x40}
     promql_expr_test:
       - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
         eval_time: 5m
@@ -609,6 +599,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 60x40}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="a",instance="n1"}', values: 7776000x40}
     promql_expr_test:
       - expr: sum without (alertstate) (ALERTS{alertstate="firing"})
         eval_time: 30m
@@ -638,6 +629,7 @@ tests:
     interval: 1m
     input_series:
       - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="a",instance="n1"}', values: 2592000x19 7776000x20}
+      - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="a",instance="n1"}', values: 7776000x40}
     promql_expr_test: *silent
 
   - name: MatrixKVCertificateExpiring is silent for renewals after two thirds of 720h, 24h, 1h and 10m
@@ -651,13 +643,6 @@ tests:
       - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="1h",instance="n1"}', values: 3600x40}
       - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{matrixkv_cluster="10m",instance="n1"}', values: 420x5 780x5 1140x5 1500x5 1860x5 2220x5 2580x5}
       - {series: 'matrixkv_tls_certificate_lifetime_seconds{matrixkv_cluster="10m",instance="n1"}', values: 600x40}
-    promql_expr_test: *silent
-
-  - name: MatrixKVCertificateExpiring is silent for an older node whose operator renews in time
-    interval: 1m
-    input_series:
-      - {series: 'matrixkv_tls_certificate_expiry_timestamp_seconds{namespace="kv",matrixkv_cluster="a",instance="n1"}', values: 865000x40}
-      - {series: 'matrixkv_operator_cluster_condition{namespace="kv",matrixkv_operator="op",name="a",type="TLSReady"}', values: 1x40}
     promql_expr_test: *silent
 
   - name: MatrixKVAccessPolicyStale fires for a node that cannot reach Prophet

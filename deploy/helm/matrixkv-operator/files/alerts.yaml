@@ -35,9 +35,9 @@ groups:
           runbook: docs/operate/runbook.md#matrixkvnoderestarting
       - alert: MatrixKVShardWithoutLeader
         expr: |-
-          last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards_without_leader and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="Available"}, "namespace", "$1", "exported_namespace", "(.+)") == 0 and ignoring (type) label_replace(matrixkv_operator_cluster_condition{type="Degraded"}, "namespace", "$1", "exported_namespace", "(.+)") == 0, "matrixkv_cluster", "$1", "name", "(.+)"))
+          last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards_without_leader and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="Available"}, "namespace", "$1", "exported_namespace", "(.+)") == 0 and ignoring (type) label_replace(matrixkv_operator_cluster_condition{type="Degraded"}, "namespace", "$1", "exported_namespace", "(.+)") == 0, "matrixkv_cluster", "$1", "name", "(.+)"))
           or
-          max by (namespace, matrixkv_cluster) (round((1 - matrixkv_raft_has_leader) * matrixkv_store_shards) - ignoring (role) matrixkv_node_role{role="prophet"}) > 0 unless on (namespace, matrixkv_cluster) (matrixkv_prophet_is_leader == 1 or matrixkv_prophet_shards > 0)
+          max by (namespace, matrixkv_cluster) (round((1 - matrixkv_raft_has_leader) * matrixkv_store_shards) - ignoring (role) matrixkv_node_role{role="prophet"}) > 0 unless on (namespace, matrixkv_cluster) (matrixkv_prophet_is_leader == 1)
         for: 2m
         labels:
           severity: critical
@@ -46,7 +46,7 @@ groups:
           description: At least {{ $value }} shards of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} have no leader. Requests for their keys fail.
           runbook: docs/operate/runbook.md#matrixkvshardwithoutleader
       - alert: MatrixKVShardUnderReplicated
-        expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards_under_replicated and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) (changes(process_start_time_seconds{matrixkv_cluster!=""}[5m]) > 0 and changes(process_start_time_seconds{matrixkv_cluster!=""}[1h]) == 1)
+        expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards_under_replicated and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) (changes(process_start_time_seconds{matrixkv_cluster!=""}[5m]) > 0 and changes(process_start_time_seconds{matrixkv_cluster!=""}[1h]) == 1)
         for: 10m
         labels:
           severity: warning
@@ -55,7 +55,7 @@ groups:
           description: '{{ $value }} shards of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} have fewer live replicas than the replication factor.'
           runbook: docs/operate/runbook.md#matrixkvshardunderreplicated
       - alert: MatrixKVStoreDown
-        expr: last_over_time((max by (namespace, matrixkv_cluster) (sum without (state, liveness) (matrixkv_prophet_stores{state=~"disconnected|down"} or matrixkv_prophet_store_liveness{state="draining",liveness!="up"}) and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) (changes(process_start_time_seconds{matrixkv_cluster!=""}[5m]) > 0 and changes(process_start_time_seconds{matrixkv_cluster!=""}[1h]) == 1)
+        expr: last_over_time((max by (namespace, matrixkv_cluster) (sum without (state, liveness) (matrixkv_prophet_stores{state=~"disconnected|down"} or matrixkv_prophet_store_liveness{state="draining",liveness!="up"}) and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) (changes(process_start_time_seconds{matrixkv_cluster!=""}[5m]) > 0 and changes(process_start_time_seconds{matrixkv_cluster!=""}[1h]) == 1)
         for: 5m
         labels:
           severity: warning
@@ -64,7 +64,7 @@ groups:
           description: Prophet receives no heartbeats from {{ $value }} of the stores of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}. The command "mkv stores" names them.
           runbook: docs/operate/runbook.md#matrixkvstoredown
       - alert: MatrixKVProphetMemberDown
-        expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_members{state="down"} and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) (changes(process_start_time_seconds{matrixkv_cluster!=""}[5m]) > 0 and changes(process_start_time_seconds{matrixkv_cluster!=""}[1h]) == 1)
+        expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_members{state="down"} and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1)))[2m:15s]) > 0 unless on (namespace, matrixkv_cluster) (changes(process_start_time_seconds{matrixkv_cluster!=""}[5m]) > 0 and changes(process_start_time_seconds{matrixkv_cluster!=""}[1h]) == 1)
         for: 5m
         labels:
           severity: warning
@@ -73,7 +73,7 @@ groups:
           description: Prophet's leader cannot reach {{ $value }} of its members in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}.
           runbook: docs/operate/runbook.md#matrixkvprophetmemberdown
       - alert: MatrixKVProphetWithoutLeader
-        expr: group by (namespace, matrixkv_cluster) (matrixkv_store_shards) unless on (namespace, matrixkv_cluster) (matrixkv_prophet_is_leader == 1 or matrixkv_prophet_shards > 0)
+        expr: group by (namespace, matrixkv_cluster) (matrixkv_store_shards) unless on (namespace, matrixkv_cluster) (matrixkv_prophet_is_leader == 1)
         for: 2m
         labels:
           severity: critical
@@ -127,7 +127,7 @@ groups:
           description: '{{ $value | humanizePercentage }} of the requests to cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} fail with OVERLOADED.'
           runbook: docs/operate/runbook.md#matrixkvoverloaded
       - alert: MatrixKVShardLimitNear
-        expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1 or matrixkv_prophet_shards > 0 unless matrixkv_prophet_view_ready)))[2m:15s]) >= 80000
+        expr: last_over_time((max by (namespace, matrixkv_cluster) (matrixkv_prophet_shards and on (namespace, matrixkv_cluster, instance) (matrixkv_prophet_view_ready == 1)))[2m:15s]) >= 80000
         for: 10m
         labels:
           severity: warning
@@ -136,16 +136,13 @@ groups:
           description: There are {{ $value }} shards in cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }}. Splits stop at 100000.
           runbook: docs/operate/runbook.md#matrixkvshardlimitnear
       - alert: MatrixKVKeyspaceFilling
-        expr: |-
-          max by (namespace, matrixkv_cluster, keyspace, limit) (matrixkv_keyspace_fill_ratio) >= 0.9
-          or
-          max by (namespace, matrixkv_cluster) (matrixkv_keyspace_quota_ratio unless on (namespace, matrixkv_cluster, instance) matrixkv_keyspace_fill_ratio) >= 0.9
+        expr: max by (namespace, matrixkv_cluster, keyspace, limit) (matrixkv_keyspace_fill_ratio) >= 0.9
         for: 5m
         labels:
           severity: warning
         annotations:
           summary: A MatrixKV keyspace is approaching its quota.
-          description: '{{ with $labels.keyspace }}Keyspace {{ . }}{{ else }}A keyspace{{ end }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} uses {{ $value | humanizePercentage }} of its {{ if eq $labels.limit "index" }}index limit{{ else }}quota{{ end }}.'
+          description: Keyspace {{ $labels.keyspace }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} uses {{ $value | humanizePercentage }} of its {{ if eq $labels.limit "index" }}index limit{{ else }}quota{{ end }}.
           runbook: docs/operate/runbook.md#matrixkvkeyspacefilling
       - alert: MatrixKVKeyspaceFull
         expr: max by (namespace, matrixkv_cluster, keyspace, limit) (max_over_time(matrixkv_keyspace_full[1m])) == 1
@@ -154,7 +151,7 @@ groups:
           severity: critical
         annotations:
           summary: A MatrixKV keyspace rejects new data.
-          description: '{{ with $labels.keyspace }}Keyspace {{ . }}{{ else }}A keyspace{{ end }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is full. It has reached the limit "{{ $labels.limit }}".'
+          description: Keyspace {{ $labels.keyspace }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} is full. It has reached the limit "{{ $labels.limit }}".
           runbook: docs/operate/runbook.md#matrixkvkeyspacefull
       - alert: MatrixKVIndexMemoryFilling
         expr: max by (namespace, matrixkv_cluster, instance) (matrixkv_keyspace_index_bytes / matrixkv_keyspace_index_allowance_bytes) > 0.6
@@ -194,10 +191,7 @@ groups:
           description: A consistency check on {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} found that the replicas of a shard differ. The log of that node names the shard.
           runbook: docs/operate/runbook.md#matrixkvhashmismatch
       - alert: MatrixKVCertificateExpiring
-        expr: |-
-          min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < clamp_max(max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) / 6, 14 * 86400)
-          or
-          min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400 unless max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="TLSReady"}, "namespace", "$1", "exported_namespace", "(.+)") == 1, "matrixkv_cluster", "$1", "name", "(.+)"))
+        expr: min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < clamp_max(max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) / 6, 14 * 86400)
         for: 5m
         labels:
           severity: warning
@@ -206,10 +200,7 @@ groups:
           description: The certificate of {{ $labels.instance }} of cluster {{ with $labels.namespace }}{{ . }}/{{ end }}{{ or $labels.matrixkv_cluster "(unnamed)" }} {{ if gt $value 0.0 }}expires in {{ $value | humanizeDuration }}{{ else }}has expired{{ end }}.
           runbook: docs/operate/runbook.md#matrixkvcertificateexpiring
       - alert: MatrixKVCertificateExpiring
-        expr: |-
-          min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < clamp_max(max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) / 12, 1 * 86400)
-          or
-          min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < 1 * 86400 unless max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) unless on (namespace, matrixkv_cluster) group by (namespace, matrixkv_cluster) (label_replace(label_replace(matrixkv_operator_cluster_condition{type="TLSReady"}, "namespace", "$1", "exported_namespace", "(.+)") == 1, "matrixkv_cluster", "$1", "name", "(.+)"))
+        expr: min by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_expiry_timestamp_seconds) - time() < clamp_max(max by (namespace, matrixkv_cluster, instance) (matrixkv_tls_certificate_lifetime_seconds) / 12, 1 * 86400)
         for: 5m
         labels:
           severity: critical
