@@ -135,10 +135,7 @@ class TransactionCalls {
   /** Reads at one point in time; undefined if that is too large. By default, releases holds. */
   async view(request: ReadRequest): Promise<View | undefined> {
     try {
-      return {
-        request,
-        result: await this.#read({ ...request, noWait: request.ranges.length === 0 }),
-      };
+      return { request, result: await this.#read(request) };
     } catch (error) {
       if (hasCode(error, 'TOO_LARGE')) return undefined;
       throw error;

@@ -67,11 +67,6 @@ export function permissionKey(permission: Permission): string {
   return `${permission.type} ${'prefix' in permission ? toMapKey(permission.prefix) : ''}`;
 }
 
-/** Whether any role has a keyspace permission, which releases without keyspaces cannot read. */
-export function hasKeyspacePermission(roles: readonly Role[]): boolean {
-  return roles.some(({ permissions }) => permissions.some(({ type }) => type === 'keyspace'));
-}
-
 /** The start of every API token, by which secret scanners and nodes recognize one. */
 export const TOKEN_PREFIX = 'mkv_';
 

@@ -81,7 +81,6 @@ test('no route lets a cache serve a stale response, on success or failure', asyn
   const { fetch, kv, admin } = await startTestServer({ consoleDirectory, policyAdmin });
   await fetch('/v1/kv/7', { method: 'PUT', body: 'v' });
   const { id } = await kv.grant({ name: Uint8Array.of(7), ttlMs: 7000 }, { deadline: 0 });
-  kv.readsConsistently = true;
   const routes = routesOfServer();
   const ask = async ({ method, path }: Route, isBroken: boolean): Promise<Response> => {
     const name = `${method} ${path}`;

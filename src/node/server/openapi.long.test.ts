@@ -337,7 +337,6 @@ const CALLS: readonly Call[] = [
 
 test('real responses match their schemas on every route', async () => {
   const server = await startTestServer({ consoleDirectory: await writeConsoleFiles() });
-  server.kv.readsConsistently = true;
   await server.fetch('/v1/kv/%FF', { method: 'PUT', body: Uint8Array.of(0xff) });
   for (const call of CALLS) await check(server, call);
   const tried = new Set(CALLS.map(({ method, path }) => `${method} ${path}`));

@@ -40,7 +40,6 @@ let file: string;
 
 beforeEach(async () => {
   node = await startMemoryNode();
-  node.kv.readsConsistently = true;
   directory = await mkdtemp(join(tmpdir(), 'mkv-import-'));
   file = join(directory, 'keys.jsonl');
 });

@@ -7,7 +7,6 @@ import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts
 
 test('every item that the client returns owns its bytes', async (context) => {
   const node = await startMemoryNode();
-  node.kv.readsConsistently = true;
   context.after(() => node.close());
   await using kv = await connect({ endpoints: [`127.0.0.1:${node.port}`] });
   await kv.putMany([

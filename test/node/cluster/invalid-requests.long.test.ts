@@ -108,7 +108,6 @@ for (const way of ALL_WAYS) {
   test(`${way}: an invalid request gets its error code, and never reaches the store`, async (t) => {
     const node = await startMemoryNode({ limits: { valueBytesMax: VALUE_BYTES_MAX } });
     t.after(() => node.close());
-    node.kv.readsConsistently = true;
     for (const [name, rows] of Object.entries(INVALID_REQUESTS)) {
       for (const [at, [code, http, value]] of rows.entries()) {
         // The type of the table ties each message to its name.

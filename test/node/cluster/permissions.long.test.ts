@@ -284,7 +284,6 @@ const OPERATIONS: Readonly<Record<Checked, readonly [Need, StreamRequest]>> = {
 };
 
 node.kv.deletesRanges = true;
-node.kv.readsConsistently = true;
 
 test('the list of shards names a hot key only to a caller who may read it', async () => {
   const { shardViews } = node.admin;

@@ -17,7 +17,6 @@ export interface ReadRequest {
   readonly snapshot?: string | undefined;
   readonly keepHolds?: boolean;
   readonly startedAt?: number | undefined;
-  readonly noWait?: boolean;
 }
 
 export interface ReadResult {

@@ -36,8 +36,6 @@ export interface BeginRestore {
   readonly backupId: string;
   /** All restored versions exceed this floor. A shard keeps the first floor that it receives. */
   readonly versionFloor: number;
-  /** Whether the backup has keys with a TTL. A cluster that cannot store them stays unchanged. */
-  readonly hasTtls?: boolean;
 }
 
 export type RestoreStatus = {

@@ -92,10 +92,8 @@ export class MemoryKv implements KvService {
   ignoresDeadline = false;
   /** The maximum number of keys that one call counts. */
   countMax = 100_000;
-  /** False in a cluster before version 7. */
+  /** If false, a range is deleted in batches, as for a caller with partial access. */
   deletesRanges = false;
-  /** False in a cluster before version 13. Snapshots preserve nothing, and range checks hold. */
-  readsConsistently = false;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -176,7 +174,7 @@ export class MemoryKv implements KvService {
   }
 
   async read({ keys, ranges }: ReadRequest, context: KvContext): Promise<ReadResult> {
-    await this.#enterGated('read', context);
+    await this.#enter('read', context);
     return {
       values: await Promise.all(keys.map((key) => this.get(key, context))),
       pages: await Promise.all(ranges.map((range) => this.scan(range, context))),
@@ -184,29 +182,23 @@ export class MemoryKv implements KvService {
   }
 
   async commit({ writes, ranges }: Commit, context: KvContext): Promise<BatchResult> {
-    await this.#enterGated('commit', context);
+    await this.#enter('commit', context);
     const { applied, results } = this.#write(writes);
     const held = ranges.map(() => ({ conditionHeld: true, existed: false, version: 0 }));
     return { applied, results: [...results, ...held] };
   }
 
   async openSnapshot(_: KeyRange, context: KvContext): Promise<string> {
-    await this.#enterGated('openSnapshot', context);
+    await this.#enter('openSnapshot', context);
     return 'token';
   }
 
   renewSnapshot(_: string, context: KvContext): Promise<void> {
-    return this.#enterGated('renewSnapshot', context);
+    return this.#enter('renewSnapshot', context);
   }
 
   closeSnapshot(_: string, context: KvContext): Promise<void> {
-    return this.#enterGated('closeSnapshot', context);
-  }
-
-  async #enterGated(name: string, context: KvContext): Promise<void> {
-    if (!this.readsConsistently)
-      throw new MatrixError('UNSUPPORTED', 'This operation needs cluster version 13');
-    await this.#enter(name, context);
+    return this.#enter('closeSnapshot', context);
   }
 
   async grant({ name, ttlMs }: GrantRequest, context: KvContext): Promise<Lease> {
