@@ -118,8 +118,7 @@ paths:
         The body is stored unchanged as the complete value. Any content type and content encoding is accepted,
         but neither is stored. A partial upload (`Content-Range`) is rejected.
 
-        Without `ttl`, `lease` or `keepTtl`, which exclude each other, the key becomes permanent. The first two need
-        cluster version 6, and `keepTtl` needs version 10.
+        Without `ttl`, `lease` or `keepTtl`, which exclude each other, the key becomes permanent.
       parameters:
         - name: ttl
           in: query
@@ -195,7 +194,7 @@ paths:
       x-permission: read
       summary: Scans keys in order, page by page
       description: |
-        The range is the intersection of `prefix`, `start` and `end`. From cluster version 13, a page shows one point in time.
+        The range is the intersection of `prefix`, `start` and `end`. A page shows one point in time.
         Several pages can show part of a batch, unless `/v1/read` takes them from a snapshot.
         A page can have fewer items than `limit`, or none, and still be followed
         by another. The scan is complete only when `next` is absent.
@@ -238,7 +237,7 @@ paths:
       summary: Adds to a counter atomically
       description: |
         An absent key counts as 0. A value that is no counter, or an overflow, returns 400 and changes nothing.
-        The caller needs `read` on the key too. It needs cluster version 10.
+        The caller needs `read` on the key too.
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
@@ -272,7 +271,7 @@ paths:
       operationId: touchKey
       x-permission: write
       summary: Sets or removes the TTL of a key
-      description: The key keeps its value, gets a new version, and leaves its lease. It needs cluster version 10.
+      description: The key keeps its value, gets a new version, and leaves its lease.
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
@@ -317,9 +316,7 @@ paths:
         A check is a precondition on a key that the batch does not write. The keys may be in any shards, and applied
         batches are strictly serializable. Keys and values together may be as large as one value.
 
-        A check needs `read` on its key or range, a put or delete `write`, and an increment both. Below cluster
-        version 5, a batch across shards fails with `INVALID_ARGUMENT`, and a check with `UNSUPPORTED`. Below version 13,
-        more than 1,024 entries fail with `TOO_LARGE`, and a range check with `UNSUPPORTED`.
+        A check needs `read` on its key or range, a put or delete `write`, and an increment both.
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
@@ -373,7 +370,7 @@ paths:
       x-permission: read
       summary: Reads keys and ranges at one point in time
       description: |
-        Needs a key or a range, and cluster version 13. Several keys and their values may have 4 MiB. The pages end at
+        Needs a key or a range. Several keys and their values may have 4 MiB. The pages end at
         16,384 items together, or at the rest of the 4 MiB. If no room is left to begin a page, the read fails with `TOO_LARGE`.
       parameters:
         - $ref: '#/components/parameters/timeout'
@@ -442,7 +439,7 @@ paths:
       summary: Preserves a range for later reads
       description: |
         The range is the intersection of `prefix`, `start` and `end`, and may span 128 shards. The snapshot is lost if one
-        of its nodes restarts. Needs cluster version 13.
+        of its nodes restarts.
       parameters:
         - $ref: '#/components/parameters/timeout'
         - $ref: '#/components/parameters/timeoutHeader'
@@ -595,7 +592,7 @@ paths:
       description: |
         Select one `key`, or the intersection of `prefix`, `start` and `end`. The first result arrives when the watch is
         established: every write that starts later is reported once, in order for each key. Different keys are not
-        ordered. The timeout applies to the first result. A watch needs cluster version 6.
+        ordered. The timeout applies to the first result.
       parameters:
         - { name: key, in: query, description: 'One key, as percent-encoded bytes.', schema: { type: string } }
         - $ref: '#/components/parameters/prefix'
@@ -658,7 +655,7 @@ paths:
       operationId: listLeases
       x-permission: write
       summary: Lists the live leases in the order of their names
-      description: The caller needs `read` on the prefix, and `write` on every key, because the response reveals ids. Needs cluster version 10.
+      description: The caller needs `read` on the prefix, and `write` on every key, because the response reveals ids.
       parameters:
         - { name: prefix, in: query, description: Selects the leases whose names start with it., schema: { type: string } }
         - { name: limit, in: query, schema: { type: integer, minimum: 1, maximum: 1000, default: 100 } }
@@ -684,7 +681,7 @@ paths:
       operationId: grantLease
       x-permission: write
       summary: Grants a lease
-      description: A retry is safe, because a duplicate is an empty lease that expires. Leases need cluster version 6.
+      description: A retry is safe, because a duplicate is an empty lease that expires.
       requestBody:
         required: true
         content:
@@ -714,7 +711,7 @@ paths:
       operationId: showLease
       x-permission: write
       summary: Shows a lease with its remaining time and its keys
-      description: The caller needs `write` on the lease's name. A lease that has ended returns 404. Needs cluster version 10.
+      description: The caller needs `write` on the lease's name. A lease that has ended returns 404.
       parameters:
         - { name: encoding, in: query, description: 'With `base64`, all bytes are in base64, even if they are UTF-8.', schema: { type: string, enum: [text, base64], default: text } }
       responses:
@@ -1348,7 +1345,7 @@ paths:
       x-permission: admin
       summary: Closes a new cluster to clients
       description: |
-        Responds with 412 if the cluster has ever applied a write, has begun another restore, or is below cluster version 4.
+        Responds with 412 if the cluster has ever applied a write, or has begun another restore.
       requestBody:
         required: true
         content:
@@ -1359,7 +1356,7 @@ paths:
               unevaluatedProperties: false
               properties:
                 versionFloor: { type: integer, minimum: 0, description: All restored versions are higher. }
-                hasTtls: { type: boolean, description: 'The backup has keys with a TTL, which need cluster version 6.' }
+                hasTtls: { type: boolean, deprecated: true, description: Has no effect. }
       responses:
         '204': { description: The step is complete. }
         '401': { $ref: '#/components/responses/Unauthenticated' }
@@ -1566,7 +1563,7 @@ paths:
                   description: |
                     If the keyspace is open, it goes on serving, and the loads of `from` fill a replacement. `open` switches to it and applies the
                     given settings. An unfinished replacement is resumed if it has this source, and is otherwise discarded. Responds with 503 while
-                    an earlier content is being deleted. It needs cluster version 16.
+                    an earlier content is being deleted.
                 restores:
                   type: array
                   description: With `from`, the ids of earlier restores to remember. They are ignored below cluster version 18.
@@ -1638,8 +1635,8 @@ paths:
               $ref: '#/components/schemas/KeyspaceSettings'
               unevaluatedProperties: false
               properties:
-                readOnly: { type: boolean, description: 'Stops all writes, lease expiries and compactions, or allows them again. It needs cluster version 16.' }
-                authEnabled: { type: boolean, description: "Like etcd's `AuthEnable` and `AuthDisable`. It adds a missing user `root`, without a password. It needs cluster version 17, like the next one." }
+                readOnly: { type: boolean, description: 'Stops all writes, lease expiries and compactions, or allows them again.' }
+                authEnabled: { type: boolean, description: "Like etcd's `AuthEnable` and `AuthDisable`. It adds a missing user `root`, without a password." }
                 clientAuthorities: { type: string, maxLength: 16384, description: 'The authorities in PEM whose client certificates this keyspace accepts. They imply `authEnabled`. An empty string removes them.' }
                 owner:
                   description: Null removes the owner.
@@ -1871,7 +1868,7 @@ paths:
       summary: Replaces or deletes leases and keys of a loading keyspace
       description: |
         The body and its limits are those of a load. A key with version 0 is deleted. A lease with a TTL of 0 ends, unless it still has keys.
-        A repeated `sequence` has no effect, and a gap responds with 412. Needs cluster version 16.
+        A repeated `sequence` has no effect, and a gap responds with 412.
       requestBody:
         required: true
         content:
@@ -1893,7 +1890,6 @@ paths:
       operationId: readLoadingKeyspace
       x-permission: admin
       summary: Reads one page of a loading keyspace, as it is now
-      description: Needs cluster version 16.
       responses:
         '200':
           description: A page, encoded like that of an open keyspace.
@@ -1911,7 +1907,7 @@ paths:
       tags: [keyspaces]
       operationId: giveUpKeyspace
       x-permission: admin
-      summary: Deletes a keyspace that has lost its quorum. Needs cluster version 16
+      summary: Deletes a keyspace that has lost its quorum
       description: It responds with 412 until the keyspace has had no leader for 20 s.
       responses:
         '204': { description: The name is free. The replicas of the keyspace are deleted when their nodes return. }
@@ -1928,7 +1924,7 @@ paths:
       tags: [keyspaces]
       operationId: discardKeyspace
       x-permission: admin
-      summary: Deletes a keyspace only if it is still loading from this source. Needs cluster version 12
+      summary: Deletes a keyspace only if it is still loading from this source
       description: If an open keyspace has a replacement from this source, it deletes only that.
       responses:
         '204': { description: The deletion has begun. The request is idempotent. }
@@ -2750,8 +2746,8 @@ components:
               address: { type: string, description: The normalized address of an added member. }
     PolicyChange:
       description: |
-        The change is committed, and every node except the pending ones uses it. A change is rejected with 412 before
-        cluster version 3 (8 if it has a `keyspace` permission), and if it would exceed a limit: 256 permissions per role,
+        The change is committed, and every node except the pending ones uses it. A change is rejected with 412
+        if it would exceed a limit: 256 permissions per role,
         64 roles per user, 4 MiB in total.
       content:
         application/json:
@@ -3079,10 +3075,9 @@ components:
               authEnabled: { type: boolean }
               tlsMode:
                 enum: ['off', prefer, require, unknown]
-                description: A release without authentication does not report its mode.
               isUnprotected:
                 type: boolean
-                description: A port listens beyond loopback with neither --auth nor --unprotected, which only an older release allows.
+                description: A port listens beyond loopback with neither --auth nor --unprotected, which only release 0.2.0 allows.
               revision: { type: integer, description: The revision that the node uses. Absent if it has no policy. }
               tlsWarning:
                 type: string
@@ -3128,12 +3123,12 @@ components:
           type: integer
           minimum: 1572864
           maximum: 10485760
-          description: The limit on the size of an etcd request in protobuf. The minimum is the default, and more needs cluster version 14.
+          description: The limit on the size of an etcd request in protobuf. The minimum is the default.
         maxTxnOps:
           type: integer
           minimum: 128
           maximum: 1024
-          description: The limit on the comparisons of a transaction, and on the operations of each branch. The minimum is the default, and more needs cluster version 14.
+          description: The limit on the comparisons of a transaction, and on the operations of each branch. The minimum is the default.
     Keyspace:
       $ref: '#/components/schemas/KeyspaceSettings'
       required: [name, phase, source, quotaBytes, retentionMs, revision, compactedRevision, sizeBytes, liveBytes, keys, leases, shardId]
@@ -3143,7 +3138,7 @@ components:
         phase: { type: string, enum: [loading, open, deleting], description: Only an open keyspace serves clients. }
         source: { type: string, description: 'What it was restored or copied from, or empty.' }
         revision: { type: integer }
-        readOnly: { type: boolean, description: Earlier releases omit it. }
+        readOnly: { type: boolean }
         auth:
           type: object
           description: Absent if the keyspace never had an owner, or its own users, roles or client authorities.
@@ -3172,7 +3167,7 @@ components:
         sizeBytes: { type: integer, description: What counts against the quota. }
         liveBytes: { type: integer, description: The part of the size that no compaction frees. }
         full: { $ref: '#/components/schemas/KeyspaceLimits' }
-        indexBytes: { type: integer, description: What counts against the limit on the index. A leader of an earlier release omits it. }
+        indexBytes: { type: integer, description: What counts against the limit on the index. }
         indexLimitBytes: { type: integer, description: 'An eighth of the quota, and at least 16 MiB.' }
         oversizedPutBytes: { type: integer, description: Present if the put of a stored key would exceed `maxRequestBytes`. It is the size of the largest such put. }
         keys: { type: integer }
@@ -3182,7 +3177,7 @@ components:
       type: array
       description: |
         The limits at which the keyspace rejects new data: its quota, the limit on its index, the number of its leases, or the index memory or
-        the disk of a node. It is empty unless the keyspace is full. A leader of an earlier release reports `unknown`.
+        the disk of a node. It is empty unless the keyspace is full.
       items: { type: string, enum: [quota, index, leases, memory, disk, share, unknown] }
     ShardKeyspace:
       type: string
@@ -3295,13 +3290,13 @@ components:
         clusterVersion:
           type: integer
           minimum: 1
-          description: Prophet raises it when every node supports a higher one. Older releases omit it.
+          description: Prophet raises it when every node supports a higher one.
         clusterVersionBlockedBy:
           type: string
           description: Why the cluster version has not been raised yet. Empty if it is up to date.
         warnings:
           type: array
-          description: Human-readable warnings about limits that the cluster is approaching, about slow stores, and about options in which Prophet's members differ. Older releases omit it.
+          description: Human-readable warnings about limits that the cluster is approaching, about slow stores, and about options in which Prophet's members differ.
           items: { type: string }
         bootstrapped: { type: boolean }
         maxReplicas: { $ref: '#/components/schemas/Count' }
@@ -3340,13 +3335,13 @@ components:
         shardsWithoutLeader: { $ref: '#/components/schemas/Count' }
         quotaBytes:
           $ref: '#/components/schemas/Count'
-          description: The sum of the keyspaces' quotas. Older releases omit it.
+          description: The sum of the keyspaces' quotas. Release 0.2.0 omits it.
         capacityBytes:
           $ref: '#/components/schemas/Count'
-          description: The data that fits in 90 % of the volumes with all its replicas, or 0 if unknown. The quotas may exceed it. Older releases omit it.
+          description: The data that fits in 90 % of the volumes with all its replicas, or 0 if unknown. The quotas may exceed it. Release 0.2.0 omits it.
         isRepairPaused:
           type: boolean
-          description: The circuit breaker pauses re-replication, because too many stores are down. Older releases omit it.
+          description: The circuit breaker pauses re-replication, because too many stores are down.
         damagedReplicas:
           type: array
           description: Up to 100 corrupt replicas. Each store reports its full count.
@@ -3412,7 +3407,7 @@ components:
     Unreachable:
       type: array
       items: { type: string }
-      description: The nodes that did not respond within 750 ms, or that run a release without this route.
+      description: The nodes that did not respond within 750 ms.
     Health:
       type: object
       required: [storeId, live, ready, checks]
@@ -3423,7 +3418,6 @@ components:
         ready: { type: boolean }
         tls:
           type: object
-          description: Absent on nodes of releases without TLS.
           required: [mode]
           unevaluatedProperties: false
           properties:
