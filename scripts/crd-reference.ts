@@ -10,6 +10,7 @@ export const CRD_REFERENCE_PATH = join(ROOT, 'docs/reference/crd.md');
 export const BACKUP_REFERENCE_PATH = join(ROOT, 'docs/reference/crd-backup.md');
 export const KEYSPACE_REFERENCE_PATH = join(ROOT, 'docs/reference/crd-keyspace.md');
 export const BACKUP_KINDS = ['MatrixKVBackup', 'MatrixKVRestore'] as const;
+const BOUND = /a (?:duration|size) (?:of at least|from)/;
 const STANDARD_CONDITION_FIELD = /^status\.conditions\[\]\.(?!type$)/;
 
 /** The parts of an OpenAPI schema that the page shows. */
@@ -89,7 +90,7 @@ ${statusTable(below('status.'))}
 
 ## Validation rules
 
-The API server enforces these rules, and the lengths and patterns of strings in [the CRD](../../${CRD_PATH}).
+The API server enforces these rules, and the formats of values in [the CRD](../../${CRD_PATH}).
 The Helm chart adds admission policies that reject malformed quantities in a \`template\`, unknown resource names, and requests above their limits.
 
 ${ruleTable(validated)}
@@ -132,7 +133,7 @@ ${ruleTable(validated)}
   return `<!-- Generated from deploy/crds by \`npm run gen\`. Do not edit. -->
 
 ${head}
-[The CRDs](../../deploy/crds) also limit the lengths and patterns of strings.
+[The CRDs](../../deploy/crds) also check the formats of values.
 
 ${sections.join('\n')}`;
 }
@@ -191,10 +192,15 @@ function statusTable(fields: readonly Field[]): string {
 A condition also has Kubernetes' \`status\`, \`reason\`, \`message\`, \`lastTransitionTime\` and \`observedGeneration\`.`;
 }
 
-/** Fields that share a rule, such as those of the two components, share a row. */
+/**
+ * Fields that share a rule, such as those of the two components, share a row. A rule that only
+ * checks the format of one value is left out, because the description of its field gives that.
+ */
 function ruleTable(fields: readonly Field[]): string {
   const rules = fields.flatMap(({ path, schema }) =>
-    (schema['x-kubernetes-validations'] ?? []).map((rule) => ({ path, ...rule })),
+    (schema['x-kubernetes-validations'] ?? [])
+      .filter(({ message }) => schema.type === 'object' || BOUND.test(message))
+      .map((rule) => ({ path, ...rule })),
   );
   const groups = Map.groupBy(rules, ({ rule, message }) => `${rule}\n${message}`);
   const rows = [...groups.values()].flatMap((group) => {

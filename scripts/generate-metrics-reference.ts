@@ -34,6 +34,7 @@ Every node serves Prometheus metrics at \`/metrics\` on its client port, and the
 
 - If a table lists all values of a metric's labels, every combination is exported from the start, at 0.
   No label holds a key, a client or a shard id.
+- A label without values has those of its last row above.
 - The gauges of replicas, Raft and the database are sampled every 5 seconds.
 - The bounds of histogram buckets double from the first to the last.
 
@@ -118,15 +119,22 @@ async function processMetrics(): Promise<readonly DeclaredMetric[]> {
 }
 
 function renderTable(table: MetricTable): string {
+  const listed = new Map<string, string>();
   const rows = Object.entries(table).map(([name, definition]) =>
-    row([`\`${name}\``, definition.type, labelsOf(definition), descriptionOf(definition)]),
+    row([`\`${name}\``, definition.type, labelsOf(definition, listed), descriptionOf(definition)]),
   );
   return ['| Metric | Type | Labels | Description |', '|---|---|---|---|', ...rows].join('\n');
 }
 
-function labelsOf({ labels = {} }: MetricDefinition): string {
+/** A label that the table has already `listed` with the same values appears only by name. */
+function labelsOf({ labels = {} }: MetricDefinition, listed: Map<string, string>): string {
   return Object.entries(labels)
-    .map(([name, values]) => `\`${name}\`: ${[values].flat().join(', ')}`)
+    .map(([name, values]) => {
+      const text = [values].flat().join(', ');
+      if (listed.get(name) === text) return `\`${name}\``;
+      listed.set(name, text);
+      return `\`${name}\`: ${text}`;
+    })
     .join('<br>');
 }
 
