@@ -3178,7 +3178,7 @@ components:
       description: |
         The limits at which the keyspace rejects new data: its quota, the limit on its index, the number of its leases, or the index memory or
         the disk of a node. It is empty unless the keyspace is full.
-      items: { type: string, enum: [quota, index, leases, memory, disk, share, unknown] }
+      items: { type: string, enum: [quota, index, leases, memory, disk, share] }
     ShardKeyspace:
       type: string
       description: |

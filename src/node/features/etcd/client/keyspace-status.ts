@@ -37,7 +37,9 @@ export function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStat
     ...(shard.owner && { owner: shard.owner }),
     ...(restores.length > 0 && { restores }),
     ...content,
-    ...fullnessOf(shard, quotaBytes),
+    full: shard.full,
+    indexBytes: shard.indexBytes ?? 0,
+    indexLimitBytes: indexBytesMax(quotaBytes),
   };
 }
 
@@ -45,12 +47,4 @@ export function statusOf({ state, ...shard }: KeyspaceDescription): KeyspaceStat
 export function restoresOf({ state, restores }: KeyspaceDescription): readonly string[] {
   const last = state?.phase === KeyspacePhase.OPEN ? restoreIdIn(state.source) : undefined;
   return last === undefined ? restores : joinRestores(restores, [last]);
-}
-
-function fullnessOf(
-  { isFull, full, indexBytes }: Pick<KeyspaceDescription, 'isFull' | 'full' | 'indexBytes'>,
-  quotaBytes: number,
-): Pick<KeyspaceStatus, 'full' | 'indexBytes' | 'indexLimitBytes'> {
-  if (indexBytes === undefined) return { full: isFull ? ['unknown'] : [] };
-  return { full, indexBytes, indexLimitBytes: indexBytesMax(quotaBytes) };
 }
