@@ -93,7 +93,7 @@ export function canDrain(world: World, store: StoreView): boolean {
   );
 }
 
-export function liveStores(world: World): readonly StoreView[] {
+function liveStores(world: World): readonly StoreView[] {
   return databaseOf(world)?.stores.filter(({ state }) => state === 'Up') ?? [];
 }
 
