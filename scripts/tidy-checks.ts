@@ -69,6 +69,9 @@ function checkImport({ from, to }: Import): readonly string[] {
   if (CORE.includes(importer) && ![...CORE, ...BELOW_CORE].includes(imported)) {
     return [`src/${from}: the core must not import the feature ${to}`];
   }
+  if (`${importer}/`.startsWith('node/server/') && to.startsWith('node/features/')) {
+    return [`src/${from}: the servers must not import the feature ${to}`];
+  }
   const importers = IMPORTERS[posix.dirname(to)];
   if (importers?.includes(from) === false && posix.dirname(from) !== posix.dirname(to)) {
     return [`src/${from}: only ${importers.join(' and ')} may import ${to}`];

@@ -40,6 +40,21 @@ for (const [path, specifier, expected] of [
     '../../../lib/auth/policy.ts',
     /core must not import the feature lib\/auth/,
   ],
+  [
+    'src/node/server/routes/a.ts',
+    '../../features/kv/kv-service.ts',
+    /servers must not import the feature node\/features\/kv/,
+  ],
+  [
+    'src/node/features/etcd/client/a.ts',
+    '../../../server/failure.ts',
+    /etcd must not import node\/server/,
+  ],
+  [
+    'src/node/features/kv/keys/a.ts',
+    '../server/operations.ts',
+    /kv must not import node\/features\/kv\/server/,
+  ],
   ['src/operator/a.ts', '../node/main.ts', /operator must not import node\/main/],
   ['src/node/wiring/node.ts', '../../../scripts/tidy.ts', /wiring must not import \.\.\/scripts/],
   ['src/node/core/store/a.ts', '../raft/leader.ts', /leader\.ts is internal to node\/core\/raft/],

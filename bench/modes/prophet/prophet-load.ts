@@ -3,15 +3,16 @@
 
 import { must } from '../../../src/lib/kernel/assert.ts';
 import * as wire from '../../../src/lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import { Admin } from '../../../src/node/features/admin/admin.ts';
+import { adminRoutes } from '../../../src/node/features/admin/server/admin-routes.ts';
 import { AddressBook } from '../../../src/node/prophet/client/address-book.ts';
 import { serviceThrough } from '../../../src/node/prophet/client/prophet-calls.ts';
 import * as codec from '../../../src/node/prophet/client/prophet-codec.ts';
 import { LargeCluster } from '../../../src/node/prophet/testing/large-cluster.ts';
 import { LATER } from '../../../src/node/prophet/testing/prophet-world.ts';
-import { Admin } from '../../../src/node/server/admin/admin.ts';
 import { NO_METER } from '../../../src/node/server/request-metrics.ts';
-import { adminRoutes } from '../../../src/node/server/routes/admin-routes.ts';
 import { Query } from '../../../src/node/server/routes/input/query.ts';
+import { openAccess } from '../../../src/node/server/testing/open-access.ts';
 import { Progress } from '../../harness/progress.ts';
 import { StepMeter } from './step-meter.ts';
 
@@ -133,6 +134,7 @@ async function measureListing({ setting }: LargeCluster): Promise<Cost> {
     reports: { events: unused, stats: unused },
   });
   const route = adminRoutes(admin).find(({ path }) => path === '/v1/shards');
+  const credential = openAccess().connectionOf({}).credentialOf(undefined);
   const { path, handle } = must(route, 'The route must exist');
   await meter.measure(() =>
     handle({
@@ -142,7 +144,7 @@ async function measureListing({ setting }: LargeCluster): Promise<Cost> {
       socket: {},
       headers: {},
       body: new Uint8Array(),
-      context: { deadline: LATER },
+      context: { deadline: LATER, signal: new AbortController().signal, credential },
       meter: NO_METER,
       audit: unused,
     }),

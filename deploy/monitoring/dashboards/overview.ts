@@ -2,8 +2,8 @@
 // doing?
 
 import type { Dashboard } from '@grafana/grafana-foundation-sdk/dashboard';
-import { KV_OPERATIONS, OPERATIONS } from '../../../src/node/server/operations.ts';
-import { ORDINARY_CODES } from '../../../src/node/server/request-metrics.ts';
+import { OPERATIONS } from '../../../src/node/features/kv/server/operations.ts';
+import { ORDINARY_CODES, TIMED_OPERATIONS } from '../../../src/node/server/request-metrics.ts';
 import { dashboard, type Lines } from '../dashboard.ts';
 import { bars, GREY, graph, type Panel, type TileOptions, tile } from '../panels.ts';
 import {
@@ -25,8 +25,8 @@ import {
 const REQUESTS = 'matrixkv_requests_total';
 const LATENCY = 'matrixkv_request_seconds';
 const FAILED = `code!~"${ORDINARY_CODES.join('|')}"`;
-const READS = `operation=~"${KV_OPERATIONS.filter((one) => !OPERATIONS[one].isWrite).join('|')}"`;
-const WRITES = `operation=~"${KV_OPERATIONS.filter((one) => OPERATIONS[one].isWrite).join('|')}"`;
+const READS = `operation=~"${TIMED_OPERATIONS.filter((one) => !OPERATIONS[one].isWrite).join('|')}"`;
+const WRITES = `operation=~"${TIMED_OPERATIONS.filter((one) => OPERATIONS[one].isWrite).join('|')}"`;
 
 const LEADERLESS = prophetGauge('matrixkv_prophet_shards_without_leader');
 const UNDER_REPLICATED = prophetGauge('matrixkv_prophet_shards_under_replicated');

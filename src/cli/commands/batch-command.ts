@@ -11,7 +11,7 @@ import type { RangeCheck } from '../../lib/api/kv/reads.ts';
 import { assert } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { numberIn, objectsIn } from '../../lib/kernel/json-reader.ts';
-import { batchResultToJson, parseBatch } from '../../node/server/routes/input/batch-json.ts';
+import { batchResultToJson, parseBatch } from '../../node/features/kv/server/batch-json.ts';
 import {
   type CommandContext,
   callerOf,

@@ -55,6 +55,17 @@ export function sleep(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
   });
 }
 
+/** Waits for the work, but no longer than the timeout. */
+export async function waitAtMost(
+  work: Promise<unknown>,
+  { clock, timeoutMs }: { readonly clock: Pick<Clock, 'after'>; readonly timeoutMs: number },
+): Promise<void> {
+  const late = Promise.withResolvers<void>();
+  const timer = clock.after(timeoutMs, late.resolve);
+  await Promise.race([work, late.promise]);
+  timer.cancel();
+}
+
 /** Await this between the steps of a long computation, so that other events can run. */
 export function yieldToEventLoop(clock: Clock): Promise<void> {
   return new Promise((resolve) => clock.soon(resolve));

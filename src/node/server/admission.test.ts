@@ -4,9 +4,10 @@ import { setImmediate } from 'node:timers/promises';
 import { must } from '../../lib/kernel/assert.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../lib/kernel/observer.ts';
+import { assertLimits, largestRequestBytes } from '../features/kv/server/request-limits.ts';
 import { type Account, Admission } from './admission.ts';
 import { Reservation } from './budget/reservation.ts';
-import { assertLimits, DEFAULT_SERVER_LIMITS, serverLimits } from './limits.ts';
+import { DEFAULT_SERVER_LIMITS, serverLimits } from './limits.ts';
 import { ManualClock } from './testing/memory-services.ts';
 
 const isOverloaded = (error: unknown): boolean =>
@@ -290,7 +291,8 @@ test('freed memory reaches a tenant that waits behind the connections of another
 
 test('the budget follows the memory limit, and always holds the largest request', () => {
   const budgetOf = (memoryBytes: number | undefined, valueBytesMax = MIB): number[] => {
-    const limits = serverLimits({ memoryBytes, valueBytesMax, requestsMax: 1 });
+    const config = { memoryBytes, valueBytesMax, requestsMax: 1 };
+    const limits = serverLimits(config, largestRequestBytes(config));
     assertLimits(limits);
     return [limits.bodyBytesInFlightMax / MIB, limits.responseBytesInFlightMax / MIB];
   };

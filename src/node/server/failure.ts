@@ -8,6 +8,18 @@ import type { Observer } from '../../lib/kernel/observer.ts';
 
 /** Extra time after the deadline for the service to report the outcome. */
 export const GRACE_MS = 500;
+/** The time that a client has to read the end of its stream. A shutdown waits this long at most. */
+export const LAST_READ_MS = 500;
+
+/** One instance for all clients, because thousands of watchers can disconnect at once. */
+export const DISCONNECTED = new MatrixError('CANCELLED', 'The client has disconnected', {
+  outcome: 'not-applied',
+});
+
+/** The error for the client of a watch whose signal is aborted. */
+export function abortReason({ reason }: AbortSignal): MatrixError {
+  return reason instanceof MatrixError ? reason : DISCONNECTED;
+}
 
 export interface FailureOptions {
   readonly clock: Clock;
@@ -72,15 +84,4 @@ export function withinDeadline<T>(work: Promise<T>, options: SafetyNetOptions): 
       },
     );
   });
-}
-
-/** Waits for the work of a shutdown, but no longer than the timeout. */
-export async function waitAtMost(
-  work: Promise<unknown>,
-  { clock, timeoutMs }: Pick<SafetyNetOptions, 'clock' | 'timeoutMs'>,
-): Promise<void> {
-  const late = Promise.withResolvers<void>();
-  const timer = clock.after(timeoutMs, late.resolve);
-  await Promise.race([work, late.promise]);
-  timer.cancel();
 }

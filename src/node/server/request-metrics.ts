@@ -6,9 +6,16 @@ import type { RequestTotals } from '../../lib/api/admin/activity.ts';
 import { countInBucket, doubling } from '../../lib/kernel/buckets.ts';
 import type { ErrorCode } from '../../lib/kernel/errors.ts';
 import type { Metrics, Series } from '../../lib/kernel/observer.ts';
-import { type KvOperation, mapOperations, OPERATIONS } from './operations.ts';
+import { KV } from '../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 
 export const PROTOCOLS = ['http', 'grpc', 'native'] as const;
+/**
+ * All APIs count their requests under the names of the methods in kv.proto. A watch is not timed,
+ * because its duration says nothing about the node's latency.
+ */
+export const TIMED_OPERATIONS = Object.keys(KV.methods).filter(
+  (name): name is TimedOperation => name !== 'watch',
+);
 /**
  * These operations are counted but not timed. `watch` and `lock` wait for other clients, and
  * `maintenance` stands for all other calls of the etcd API, such as `Compact` and `Status`.
@@ -34,7 +41,8 @@ export const ORDINARY_CODES: readonly RequestCode[] = [
 
 export type Protocol = (typeof PROTOCOLS)[number];
 export type RequestCode = 'OK' | ErrorCode;
-export type CountedOperation = KvOperation | (typeof UNTIMED_OPERATIONS)[number];
+export type TimedOperation = Exclude<keyof typeof KV.methods, 'watch'>;
+export type CountedOperation = TimedOperation | (typeof UNTIMED_OPERATIONS)[number];
 
 export interface Meter {
   finished(request: FinishedRequest): void;
@@ -59,14 +67,18 @@ export const STARTED: FinishedRequest = {
 
 export const NO_METER: Meter = { finished: () => {}, rejected: () => {} };
 
+type OperationKinds = Readonly<Record<TimedOperation, { readonly isWrite: boolean }>>;
+
 export class RequestMetrics {
   readonly #metrics: Metrics;
+  readonly #operations: OperationKinds;
   readonly #reads = new Totals();
   readonly #writes = new Totals();
   readonly #meters: Readonly<Record<Protocol, Meters>>;
 
-  constructor(metrics: Metrics) {
+  constructor(metrics: Metrics, operations: OperationKinds) {
     this.#metrics = metrics;
+    this.#operations = operations;
     this.#meters = {
       http: this.#metersOf('http'),
       grpc: this.#metersOf('grpc'),
@@ -84,8 +96,8 @@ export class RequestMetrics {
 
   #metersOf(protocol: Protocol): Meters {
     const metrics = this.#metrics;
-    const meter = (operation: KvOperation): RequestMeter => {
-      const totals = OPERATIONS[operation].isWrite ? this.#writes : this.#reads;
+    const meter = (operation: TimedOperation): RequestMeter => {
+      const totals = this.#operations[operation].isWrite ? this.#writes : this.#reads;
       return new RequestMeter({ metrics, labels: { protocol, operation }, totals });
     };
     const untimed = (operation: keyof Meters, totals: Pick<Totals, 'count'>): Meter => {
@@ -95,8 +107,9 @@ export class RequestMetrics {
       };
       return { finished: ({ code }) => count(code), rejected: count };
     };
+    const timed = TIMED_OPERATIONS.map((operation) => [operation, meter(operation)]);
     return {
-      ...mapOperations(meter),
+      ...Object.fromEntries(timed),
       // A watch is not a read, but its failure must show in the share of errors.
       watch: untimed('watch', { count: (code) => isFailure(code) && this.#reads.count(code) }),
       lock: untimed('lock', this.#writes),
@@ -157,7 +170,7 @@ class RequestMeter implements Meter {
 
 interface RequestMeterOptions {
   readonly metrics: Metrics;
-  readonly labels: { readonly protocol: Protocol; readonly operation: KvOperation };
+  readonly labels: { readonly protocol: Protocol; readonly operation: TimedOperation };
   readonly totals: Totals;
 }
 

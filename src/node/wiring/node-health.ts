@@ -15,11 +15,11 @@ import {
 } from '../../lib/kernel/cluster/disk-level.ts';
 import { PROPHET_SHARD } from '../../lib/kernel/ids.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
+import { LOCKED_OUT, type Protection } from '../access/protection.ts';
 import type { QuarantinedShard } from '../core/store/local-store.ts';
 import type { MemberState } from '../integrity/disk-identity/prophet-member.ts';
 import type { ReplicationWatch } from '../prophet/client/replication-watch.ts';
-import type { Health, HealthCheck, TlsHealth } from '../server/admin/admin-service.ts';
-import { LOCKED_OUT, type Protection } from '../server/auth/protection.ts';
+import type { Health, HealthCheck, TlsHealth } from '../server/routes/probes.ts';
 
 export interface DiskState {
   readonly level: DiskLevel;

@@ -8,7 +8,7 @@ import type { Random } from '../../lib/kernel/random.ts';
 import type { Engine } from '../core/storage/engine.ts';
 import type { Transport } from '../core/transport/transport.ts';
 import type { Ballast } from '../integrity/disk/disk-watch.ts';
-import type { TlsHealth } from '../server/admin/admin-service.ts';
+import type { TlsHealth } from '../server/routes/probes.ts';
 
 export interface NodePorts extends Pick<AccessControlOptions, 'auditLog' | 'verifiers'> {
   readonly clock: Clock;

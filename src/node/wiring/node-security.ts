@@ -2,9 +2,9 @@
 
 import type { Verifiers } from '../../lib/auth/caller.ts';
 import { CredentialStore } from '../../lib/tls/credential-store.ts';
+import { ServiceAccountKeys } from '../access/service-account-keys.ts';
+import { ServiceAccounts } from '../access/service-accounts.ts';
 import type { SecurityConfig } from '../config/security-config.ts';
-import { ServiceAccountKeys } from '../server/auth/service-account-keys.ts';
-import { ServiceAccounts } from '../server/auth/service-accounts.ts';
 import { NodeTls, type NodeTlsOptions } from '../server/tls/node-tls.ts';
 
 export type SecurityPorts = Pick<

@@ -3,22 +3,25 @@
 import type { PolicyService } from '../../lib/auth/policy-service.ts';
 import type { RestoreService } from '../../lib/backup/api/restore-service.ts';
 import type { ClusterSnapshotService } from '../../lib/backup/api/snapshot-service.ts';
+import { Admin } from '../features/admin/admin.ts';
+import type { AdminService } from '../features/admin/admin-service.ts';
+import { handleEventsCall, localReports } from '../features/admin/cluster-reports.ts';
+import { AuthReports } from '../features/auth/auth-reports.ts';
+import { PolicyAdmin } from '../features/auth/policy-admin.ts';
+import { ProtectionChanges } from '../features/auth/protection-changes.ts';
 import { installBackup } from '../features/backup/install-backup.ts';
 import { handleBackupCall } from '../features/backup/snapshot/backup-calls.ts';
 import { type InstalledEtcd, installEtcd } from '../features/etcd/install-etcd.ts';
 import { installKv } from '../features/kv/install-kv.ts';
 import type { KvRouter } from '../features/kv/kv-router.ts';
 import { handlePinCall } from '../features/kv/reads/pin-calls.ts';
+import { clientStreams } from '../features/kv/server/client-stream.ts';
+import { OPERATIONS } from '../features/kv/server/operations.ts';
+import { largestRequestBytes } from '../features/kv/server/request-limits.ts';
 import { StoreLoad, type StoreLoadOptions } from '../features/load/store-load.ts';
 import type { Ident } from '../integrity/disk-identity/ident.ts';
-import { Admin } from '../server/admin/admin.ts';
-import type { AdminService } from '../server/admin/admin-service.ts';
-import { localReports } from '../server/admin/cluster-reports.ts';
 import { Admission } from '../server/admission.ts';
-import { AuthReports } from '../server/auth/auth-reports.ts';
-import { PolicyAdmin } from '../server/auth/policy-admin.ts';
-import { ProtectionChanges } from '../server/auth/protection-changes.ts';
-import { clientStreams } from '../server/grpc/client-stream.ts';
+import type { ServerContext } from '../server/feature-api.ts';
 import { admittedRequestsMax, serverLimits } from '../server/limits.ts';
 import { RequestMetrics } from '../server/request-metrics.ts';
 import { CoreNode, openIdentity } from './core-node.ts';
@@ -40,15 +43,12 @@ export class Node extends CoreNode {
   readonly policyAdmin: PolicyService;
   readonly restore: RestoreService;
   readonly snapshots: ClusterSnapshotService;
-  /** The memory budget for requests and responses, shared by all protocols. */
-  readonly admission: Admission;
-  /** Counts the requests of clients, over all protocols. */
-  readonly requests: RequestMetrics;
+  readonly server: ServerContext;
   readonly #protectionChanges: ProtectionChanges;
 
   constructor(ports: Ports, config: NodeConfig, ident: Ident) {
     const kinds = shardKinds(ports.clock);
-    const limits = serverLimits(config);
+    const limits = serverLimits(config, largestRequestBytes(config));
     const stalledBytes = limits.bodyBytesInFlightMax / 2;
     const routingLimits = { requestsInFlight: admittedRequestsMax(config), stalledBytes };
     super(ports, config, { ident, kindOf: kinds.kindOf, routingLimits });
@@ -126,12 +126,13 @@ export class Node extends CoreNode {
     this.restore = backup.restore;
 
     // What the servers share, and the admin API.
-    this.admission = new Admission(limits, ports);
-    this.requests = new RequestMetrics(observer.metrics);
+    const admission = new Admission(limits, { clock, observer });
+    const requests = new RequestMetrics(observer.metrics, OPERATIONS);
+    this.server = { clock, observer, limits, access, admission, requests };
     const reports = localReports({
       clock,
       name: nodeName,
-      requests: this.requests,
+      requests,
       etcd: this.etcd,
       prophet: this.prophetRole?.service,
     });
@@ -144,8 +145,8 @@ export class Node extends CoreNode {
     });
 
     // What the core needs from the features.
-    const { admission, requests } = this;
-    const clients = { clock, observer, limits, clusterId, access, admission, requests };
+    const instanceId = async (deadline: number): Promise<string | undefined> =>
+      (await prophet.stores({}, deadline)).instanceId;
     this.features = {
       load: () => load.report(),
       onSplitAdvice: (advice) => load.takeAdvice(advice),
@@ -153,21 +154,22 @@ export class Node extends CoreNode {
       parts: [protection, this.kv, this.etcd],
       streams: {
         openBudget: () => admission.openPeer(),
-        onClient: clientStreams({
-          ...clients,
-          kv: this.kv,
-          places: this.kv,
-          instanceId: async (deadline) => (await prophet.stores({}, deadline)).instanceId,
-        }),
+        onClient: clientStreams(
+          { kv: this.kv, places: this.kv, clusterId, instanceId },
+          this.server,
+        ),
       },
       calls: {
         backup: (request, call) => handleBackupCall(request, backup.participant, call),
         pin: (request, call) => handlePinCall(request, kv.leader.pins, call),
         probeMerge: (request) => kv.leader.merges.handleProbe(request),
         onReads: (shard, reads) => load.meter.recordReads(shard, reads),
-        reports,
-        authReports,
-        protection,
+        events: (request) => handleEventsCall(request, reports),
+        stats: () => reports.stats(),
+        authStatus: ({ minRevision }, { deadline }) =>
+          authReports
+            .local({ minRevision, deadline })
+            .then((status) => ({ ...status, ...protection.report() })),
         etcdPorts: { name: nodeName, ports: this.etcd.ports.own },
         catalog: this.etcd.catalog,
       },

@@ -12,10 +12,14 @@ import type {
 import type { EtcdPortsResponseInit } from '../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import type { ScanResponseInit } from '../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import type {
+  AuthStatusRequest,
+  AuthStatusResponseInit,
+  EventsRequest,
   PeerRequest,
   PeerResponseInit,
   ProbeReplicaRequest,
   ProbeReplicaResponseInit,
+  StatsResponseInit,
 } from '../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
 import type { PinRequest } from '../../lib/wire/gen/matrixkv/v1/reads_pb.ts';
 import { toErrorMessage } from '../../lib/wire/protobuf/error-codec.ts';
@@ -23,6 +27,7 @@ import type { PeerResponseBody } from '../../lib/wire/protobuf/peer-messages.ts'
 import { toShard } from '../../lib/wire/protobuf/shard-codec.ts';
 import type { OperationTable } from '../core/routing/shard-operation.ts';
 import type { ShardMeta } from '../core/shard/model/shard-meta.ts';
+import { transferLocally } from '../core/store/leader-transfer.ts';
 import type { LocalStore } from '../core/store/local-store.ts';
 import type { ReadIndexCall } from '../core/store/reads/read-indexes.ts';
 import type { Store } from '../core/store/store.ts';
@@ -31,18 +36,14 @@ import { handleReplicaHash } from '../integrity/consistency-check/hash-calls.ts'
 import type { AddressBook } from '../prophet/client/address-book.ts';
 import { handleProphetCall, type ProphetService } from '../prophet/client/prophet-calls.ts';
 import { readShard } from '../prophet/client/prophet-codec.ts';
-import { handleEventsCall, type LocalReports } from '../server/admin/cluster-reports.ts';
-import { transferLocally } from '../server/admin/leader-transfer.ts';
-import type { AuthReports } from '../server/auth/auth-reports.ts';
-import type { ProtectionChanges } from '../server/auth/protection-changes.ts';
 
 export interface FeatureCalls extends Pick<ReadIndexCall, 'onReads'> {
   backup(request: BackupRequest, call: IncomingCall): Promise<BackupResponseInit>;
   pin(request: PinRequest, call: IncomingCall): Promise<ScanResponseInit>;
   probeMerge(request: ProbeReplicaRequest): ProbeReplicaResponseInit;
-  readonly reports: LocalReports;
-  readonly authReports: AuthReports;
-  readonly protection: Pick<ProtectionChanges, 'report'>;
+  events(request: EventsRequest): PeerResponseBody;
+  stats(): StatsResponseInit;
+  authStatus(request: AuthStatusRequest, call: IncomingCall): Promise<AuthStatusResponseInit>;
   readonly etcdPorts: EtcdPortsResponseInit;
   readonly catalog: {
     createReplica(meta: ShardMeta): Promise<void>;
@@ -109,9 +110,9 @@ async function dispatch(
     case 'pin':
       return { case: 'pin', value: await features().pin(request.value, call) };
     case 'events':
-      return handleEventsCall(request.value, features().reports);
+      return features().events(request.value);
     case 'stats':
-      return { case: 'stats', value: features().reports.stats() };
+      return { case: 'stats', value: features().stats() };
     case 'etcdPorts':
       return { case: 'etcdPorts', value: features().etcdPorts };
     case 'createReplica':
@@ -122,11 +123,8 @@ async function dispatch(
       const leftMs = features().catalog.leaseLeftMs(request.value.shardId);
       return { case: 'servingLease', value: { leftMs } };
     }
-    case 'authStatus': {
-      const query = { minRevision: request.value.minRevision, deadline: call.deadline };
-      const status = await features().authReports.local(query);
-      return { case: 'authStatus', value: { ...status, ...features().protection.report() } };
-    }
+    case 'authStatus':
+      return { case: 'authStatus', value: await features().authStatus(request.value, call) };
     case undefined:
       return unsupported();
     default:

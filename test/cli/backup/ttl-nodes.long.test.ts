@@ -8,7 +8,7 @@ import { decodeEntries, encodeEntries } from '../../../src/lib/backup/api/entrie
 import type { ClusterSnapshot } from '../../../src/lib/backup/api/snapshot-service.ts';
 import { keyAfter, utf8, view } from '../../../src/lib/kernel/bytes.ts';
 import { checkLoad } from '../../../src/node/features/backup/restore/restore-checks.ts';
-import { ENTRY_BYTES_CEILING } from '../../../src/node/server/limits.ts';
+import { ENTRY_BYTES_CEILING } from '../../../src/node/features/backup/server/restore-routes.ts';
 import { RestoreCluster } from '../../node/cluster/restore-cluster.ts';
 import { SnapshotCluster } from '../../node/cluster/snapshot-cluster.ts';
 

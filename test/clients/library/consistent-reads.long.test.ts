@@ -6,8 +6,8 @@ import type { Client, Item } from '../../../src/client/connect.ts';
 import { READ_KEYS_MAX } from '../../../src/lib/api/kv/reads.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { pointRange } from '../../../src/node/core/store/shard-access.ts';
+import { runBatch } from '../../../src/node/features/kv/server/operations.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
-import { runBatch } from '../../../src/node/server/operations.ts';
 import { startFeatures } from '../../node/cluster/feature-cluster.ts';
 
 const KEYS = ['a', 'b', 'c'];

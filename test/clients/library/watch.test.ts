@@ -265,9 +265,12 @@ test('a watch outlasts an outage of any length, and fails once its history is go
 test('a closed watch frees its slot at once, also while its shard has no leader', async () => {
   const cluster = await startCluster(3);
   const { kv, sent } = observedClient(cluster, { name: 'client', endpoints: ['n1'] });
-  const { admission } = cluster.member('n1').node;
+  const { admission } = cluster.member('n1').node.server;
   const watchers = () =>
-    [...cluster.members.values()].reduce((sum, { node }) => sum + node.admission.watchers, 0);
+    [...cluster.members.values()].reduce(
+      (sum, { node }) => sum + node.server.admission.watchers,
+      0,
+    );
   const abort = new AbortController();
   const watches = ['a', 'b', 'c'].map((key) => kv.watch({ key }));
   const { seen } = follow(kv.watch({ key: 'stays' }));

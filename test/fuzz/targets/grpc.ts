@@ -18,10 +18,7 @@ import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.
 import { NOOP_EVENTS } from '../../../src/lib/wire/streams/link.ts';
 import { GrpcWire } from '../../../src/node/core/transport/grpc-wire.ts';
 import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
-import { addKvService } from '../../../src/node/server/grpc/public-services.ts';
-import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
-import { MemoryAdmin, MemoryKv } from '../../../src/node/server/testing/memory-services.ts';
-import { openAccess } from '../../../src/node/server/testing/open-access.ts';
+import { addMemoryServices } from '../../../src/node/server/testing/memory-services.ts';
 import { findFreePorts } from '../../harness/free-ports.ts';
 import { mutatedFrames } from '../hostile-fields.ts';
 import { RECORDED } from '../recorded-frames.ts';
@@ -142,13 +139,7 @@ async function startServer(): Promise<() => Promise<void>> {
   const wire = new GrpcWire({
     clock,
     addServices: (server) => {
-      const services = { kv: new MemoryKv(clock), admin: new MemoryAdmin(), access: openAccess() };
-      const kv = addKvService(server, {
-        ...services,
-        clock,
-        observer,
-        limits: DEFAULT_SERVER_LIMITS,
-      });
+      const kv = addMemoryServices(server);
       closers.push(() => kv.close());
     },
   });

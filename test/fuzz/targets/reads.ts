@@ -8,7 +8,7 @@ import {
   formatSnapshot,
   parseSnapshot,
 } from '../../../src/node/features/kv/reads/snapshot-token.ts';
-import { parseRead } from '../../../src/node/server/routes/read-routes.ts';
+import { parseRead } from '../../../src/node/features/kv/server/read-routes.ts';
 import { bytesDecoder, refusesWith, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';
 

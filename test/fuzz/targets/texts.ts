@@ -19,16 +19,19 @@ import {
 } from '../../../src/lib/kernel/quantity.ts';
 import { HistoryReader, headerLine, operationLine } from '../../../src/lib/verify/history-file.ts';
 import { parseConfig } from '../../../src/node/config/config.ts';
-import { parseBatch } from '../../../src/node/server/routes/input/batch-json.ts';
-import { parseFields, stringField } from '../../../src/node/server/routes/input/json-body.ts';
-import * as policyJson from '../../../src/node/server/routes/input/policy-json.ts';
+import * as policyJson from '../../../src/node/features/auth/server/policy-json.ts';
+import { parseBatch } from '../../../src/node/features/kv/server/batch-json.ts';
 import {
   isNotModified,
   readMismatch,
   writePrecondition,
-} from '../../../src/node/server/routes/input/preconditions.ts';
+} from '../../../src/node/features/kv/server/preconditions.ts';
+import {
+  decodeScanToken,
+  encodeScanToken,
+} from '../../../src/node/features/kv/server/scan-routes.ts';
+import { parseFields, stringField } from '../../../src/node/server/routes/input/json-body.ts';
 import { decodePercent, parseInteger, Query } from '../../../src/node/server/routes/input/query.ts';
-import { decodeScanToken, encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
 import { parseClaimName } from '../../../src/operator/cluster/names.ts';
 import { parseOperatorConfig } from '../../../src/operator/config.ts';
 import { KubeError } from '../../../src/operator/kube/kube-client.ts';

@@ -12,7 +12,7 @@ import {
   fromIncrementRequest,
   fromTouchRequest,
 } from '../../../src/lib/wire/protobuf/kv-codec.ts';
-import { parseIncrement, parseTouch } from '../../../src/node/server/routes/input/batch-json.ts';
+import { parseIncrement, parseTouch } from '../../../src/node/features/kv/server/batch-json.ts';
 import { parseJsonObject } from '../../../src/node/server/routes/input/json-body.ts';
 import { bytesDecoder, refusesWith, textDecoder } from '../decoder.ts';
 import type { Target } from '../target.ts';

@@ -91,7 +91,7 @@ test('the statistics list each node once, and name those that do not respond', a
   const cluster = await NodeCluster.start(4);
   await cluster.run(3000);
   const finished = { code: 'OK', elapsedMs: 1, receivedBytes: 1, sentBytes: 1 } as const;
-  cluster.member('n2').node.requests.of('http').put.finished(finished);
+  cluster.member('n2').node.server.requests.of('http').put.finished(finished);
   cluster.isCut = ({ from, to }) => from === 'n3' || to === 'n3';
   const { nodes, unreachable } = await cluster.settle(cluster.member('n1').node.admin.stats());
   assert.deepEqual(

@@ -33,7 +33,7 @@ import {
   writeHead,
 } from '../../../src/lib/wire/streams/frame-reader.ts';
 import { FRAMES_PREFACE } from '../../../src/lib/wire/tcp/first-bytes.ts';
-import { encodeScanToken } from '../../../src/node/server/routes/scan-routes.ts';
+import { encodeScanToken } from '../../../src/node/features/kv/server/scan-routes.ts';
 import { MemoryPolicy } from '../../../src/node/server/testing/memory-policy.ts';
 import { ManualClock } from '../../../src/node/server/testing/memory-services.ts';
 import { eventually } from '../../harness/until.ts';

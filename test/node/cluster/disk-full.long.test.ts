@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClusterView } from '../../../src/node/server/admin/admin-service.ts';
+import type { ClusterView } from '../../../src/node/features/admin/admin-service.ts';
 import { NodeCluster, type TestMember } from './node-cluster.ts';
 
 /** Longer than a look at the disk, a heartbeat, and a round of Prophet. */

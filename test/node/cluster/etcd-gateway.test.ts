@@ -63,7 +63,14 @@ async function startGateway({
   const admission = new Admission({ ...DEFAULT_SERVER_LIMITS, watchersMax, requestsInFlightMax });
   const opener = new CallOpener({ ...PORTS, access, auth: node.etcd.auth });
   const metricsText = async () => ({ contentType: 'text/plain', body: NODE_METRICS });
-  const options = { ...PORTS, ...node.etcd, methods, opener, admin: node.admin, metricsText };
+  const options = {
+    ...PORTS,
+    ...node.etcd,
+    methods,
+    opener,
+    health: () => node.admin.health(),
+    metricsText,
+  };
   const extraRoutes = [...gatewayRoutes(options), ...probeRoutes(options)];
   const served = await startTestServer({ access, admission, extraRoutes });
   /** With the content type of `curl -d`. */

@@ -15,7 +15,7 @@ import { KV, Lease, RangeResponse, TxnResponse } from '../../../src/lib/wire/gen
 import { KeyspaceRouter } from '../../../src/node/features/etcd/client/keyspace-router.ts';
 import type { EtcdMethod, UnaryEtcdCall } from '../../../src/node/features/etcd/etcd-call.ts';
 import { CODE, etcdError } from '../../../src/node/features/etcd/etcd-error.ts';
-import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
+import { addEtcdMethods } from '../../../src/node/features/etcd/server/grpc-services.ts';
 import { gatewayRoutes } from '../../../src/node/features/etcd/server/json-gateway.ts';
 import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { Admission } from '../../../src/node/server/admission.ts';
@@ -63,7 +63,11 @@ const admission = new Admission(limits, ports);
 const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports) });
 const gateway = await startTestServer({ admission, extraRoutes });
 const listener = await startGrpcListener();
-addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+addEtcdMethods(
+  listener.server,
+  { ...ports, opener: new CallOpener(ports) },
+  { ...node.server, ...ports, admission, limits },
+);
 const dial = () => connect(`http://127.0.0.1:${listener.port}`);
 const session = dial();
 after(() => {

@@ -6,7 +6,8 @@ import { startGrpcListener } from '../../../src/lib/grpc-server/testing/grpc-lis
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { withPrefix } from '../../../src/lib/wire/grpc/call-messages.ts';
 import type { MessageCodec } from '../../../src/lib/wire/protobuf/message-codec.ts';
-import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
+import { addEtcdMethods } from '../../../src/node/features/etcd/server/grpc-services.ts';
+import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { Admission } from '../../../src/node/server/admission.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../../../src/node/server/limits.ts';
 import { ManualClock } from '../../../src/node/server/testing/memory-services.ts';
@@ -31,7 +32,11 @@ export async function startEtcdListener(
   // The budget's clock stands still, so it closes no connection however slow the sockets are.
   const admission = new Admission(limits, { ...ports, clock: new ManualClock() });
   const listener = await startGrpcListener();
-  addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+  addEtcdMethods(
+    listener.server,
+    { ...ports, opener: new CallOpener(ports) },
+    { ...node.server, ...ports, admission, limits },
+  );
   t.after(() => listener.close());
 
   const eventually = (what: string, isTrue: () => boolean, stepMs = 2): Promise<number> =>

@@ -15,7 +15,7 @@ import { Election } from '../../../src/lib/wire/gen/etcd/election_pb.ts';
 import { KV, Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
 import { EtcdSnapshotCalls } from '../../../src/node/features/etcd/api/snapshot-calls.ts';
 import { runBudgeted } from '../../../src/node/features/etcd/etcd-call.ts';
-import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
+import { addEtcdMethods } from '../../../src/node/features/etcd/server/grpc-services.ts';
 import { GrpcSink } from '../../../src/node/features/etcd/server/grpc-sink.ts';
 import { gatewayRoutes } from '../../../src/node/features/etcd/server/json-gateway.ts';
 import { JsonStream } from '../../../src/node/features/etcd/server/json-stream.ts';
@@ -43,7 +43,11 @@ const { share: other } = admission.openClient(() => {}, 'default');
 const extraRoutes = gatewayRoutes({ ...ports, opener: new CallOpener(ports) });
 const gateway = await startTestServer({ admission, extraRoutes });
 const listener = await startGrpcListener();
-addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+addEtcdMethods(
+  listener.server,
+  { ...ports, opener: new CallOpener(ports) },
+  { ...node.server, ...ports, admission, limits },
+);
 after(() => listener.close());
 
 interface Opened {

@@ -6,8 +6,8 @@ import { KEY_BYTES_MAX, TTL_MS_MAX } from '../../../src/lib/api/kv/kv-limits.ts'
 import { READ_KEYS_MAX, READ_RANGES_MAX } from '../../../src/lib/api/kv/reads.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import type { ErrorCode } from '../../../src/lib/kernel/errors.ts';
-import { SCAN_LIMIT_MAX } from '../../../src/node/server/limits.ts';
-import type { KvOperation } from '../../../src/node/server/operations.ts';
+import { SCAN_LIMIT_MAX } from '../../../src/node/features/kv/server/request-limits.ts';
+import type { TimedOperation } from '../../../src/node/server/request-metrics.ts';
 import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
 import { ALL_WAYS, type KvRequest, send } from '../../harness/kv-requests.ts';
 
@@ -30,7 +30,7 @@ const tooMany = <Item>(max: number, item: Item): Item[] => new Array(max + 1).fi
 const ranges = tooMany(READ_RANGES_MAX, {});
 const longPage = { ranges: [{ limit: READ_KEYS_MAX + 1 }] };
 
-const INVALID_REQUESTS: { readonly [Name in KvOperation]: readonly Row<Name>[] } = {
+const INVALID_REQUESTS: { readonly [Name in TimedOperation]: readonly Row<Name>[] } = {
   get: [
     [INVALID, ['GET /v1/kv/'], {}],
     ['TOO_LARGE', [`GET /v1/kv/${LONG}`], { key: long }],

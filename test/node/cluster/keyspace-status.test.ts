@@ -38,12 +38,18 @@ async function probe(cluster: NodeCluster, name: string, url: string): Promise<s
   const opener = new CallOpener({ ...node.etcd, clock, access: openAccess(), boundKeyspaces });
   const metricsText = async () => ({ contentType: 'text/plain', body: '' });
   const [rawPath = '', query = ''] = url.split('?');
-  const routes = probeRoutes({ ...node.etcd, admin: node.admin, opener, metricsText });
+  const routes = probeRoutes({
+    ...node.etcd,
+    health: () => node.admin.health(),
+    opener,
+    metricsText,
+  });
   const route = routes.find(({ path }) => path === rawPath);
   assert.ok(route);
   const socket = { localPort: 2379, remoteAddress: '127.0.0.1' };
   const context = {
     deadline: Number.POSITIVE_INFINITY,
+    signal: new AbortController().signal,
     credential: opener.credentialOf(socket, {}),
   };
   const request = { rawPath, params: {}, socket, headers: {}, body: key, context, audit() {} };

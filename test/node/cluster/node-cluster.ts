@@ -13,9 +13,9 @@ import { MemoryState } from '../../../src/node/core/storage/testing/memory-engin
 import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
 import { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
 import type { Wire } from '../../../src/node/core/transport/wire-port.ts';
+import type { ClusterView } from '../../../src/node/features/admin/admin-service.ts';
 import type { CpuTimes } from '../../../src/node/features/load/cpu-state.ts';
 import type { Ballast } from '../../../src/node/integrity/disk/disk-watch.ts';
-import type { ClusterView } from '../../../src/node/server/admin/admin-service.ts';
 import { build, type Node } from '../../../src/node/wiring/node.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
 import { processWire } from '../../sim/world/process-wire.ts';

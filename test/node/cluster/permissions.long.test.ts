@@ -7,14 +7,13 @@ import { formatLeaseId } from '../../../src/lib/api/kv/lease-id.ts';
 import { GrpcServer } from '../../../src/lib/grpc-server/server.ts';
 import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
-import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { KV } from '../../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { Operations } from '../../../src/lib/wire/gen/matrixkv/v1/operations_pb.ts';
 import { Peer } from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
-import { addKvService } from '../../../src/node/server/grpc/public-services.ts';
-import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
-import { routesOfServer } from '../../../src/node/server/testing/memory-services.ts';
-import { openAccess } from '../../../src/node/server/testing/open-access.ts';
+import {
+  addMemoryServices,
+  routesOfServer,
+} from '../../../src/node/server/testing/memory-services.ts';
 import {
   authority,
   grpcCaller,
@@ -343,15 +342,9 @@ test('the tables list every route and every RPC', async () => {
   const paths = [Operations, Peer].flatMap(({ typeName, methods }) =>
     Object.values(methods).map(({ name }) => `/${typeName}/${name}`),
   );
-  const ports = {
-    clock: new SystemClock(),
-    observer: NOOP_OBSERVER,
-    limits: DEFAULT_SERVER_LIMITS,
-  };
-  const server = new GrpcServer(ports);
+  const server = new GrpcServer({ clock: new SystemClock() });
   server.addMethod = (service, method) => paths.push(`/${service}/${method}`);
-  const services = { ...ports, kv: node.kv, admin: node.admin, access: openAccess() };
-  await addKvService(server, services).close();
+  await addMemoryServices(server).close();
   assert.deepEqual(Object.keys(RPCS).sort(), paths.sort());
 });
 

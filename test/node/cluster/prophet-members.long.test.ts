@@ -9,7 +9,7 @@ import {
 } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { PROPHET_SHARD } from '../../../src/lib/kernel/ids.ts';
 import { applyStateKey } from '../../../src/node/core/storage/keys.ts';
-import type { MemberChange } from '../../../src/node/server/admin/admin-service.ts';
+import type { MemberChange } from '../../../src/node/features/admin/admin-service.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';
 import { NodeCluster } from './node-cluster.ts';
 

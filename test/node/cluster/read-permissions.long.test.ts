@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import type { ClientSocket } from '../../../src/lib/auth/caller.ts';
 import type { Permission } from '../../../src/lib/auth/policy.ts';
 import { prefixEnd, utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { authorizedKv } from '../../../src/node/server/authorized-kv.ts';
+import { authorizedKv } from '../../../src/node/features/kv/server/authorized-kv.ts';
 import { NodeCluster } from './node-cluster.ts';
 
 const DENIED = { code: 'PERMISSION_DENIED' };
@@ -15,7 +15,7 @@ const [a, b] = [utf8('a'), utf8('b')];
 const cluster = await NodeCluster.start(1, { configOf: () => ({ auth: { maxAgeMs: 3_600_000 } }) });
 await cluster.run(2000);
 const { node, clock } = cluster.member('n1');
-const kv = authorizedKv({ kv: node.kv, access: node.access, clock });
+const kv = authorizedKv(node.kv, { access: node.access, clock });
 const settle = <Result>(work: Promise<Result>) => cluster.settle(work);
 const scanOf = (start: Uint8Array) => ({
   start,

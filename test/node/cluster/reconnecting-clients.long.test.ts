@@ -12,7 +12,8 @@ import { startGrpcListener } from '../../../src/lib/grpc-server/testing/grpc-lis
 import { frame, openFrame, RawClient } from '../../../src/lib/grpc-server/testing/raw-client.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { Watch } from '../../../src/lib/wire/gen/etcd/rpc_pb.ts';
-import { addEtcdServices } from '../../../src/node/features/etcd/server/grpc-services.ts';
+import { addEtcdMethods } from '../../../src/node/features/etcd/server/grpc-services.ts';
+import { CallOpener } from '../../../src/node/features/etcd/server/open-call.ts';
 import { WatchStream } from '../../../src/node/features/etcd/watch/watch-stream.ts';
 import { Admission } from '../../../src/node/server/admission.ts';
 import { DEFAULT_SERVER_LIMITS as limits } from '../../../src/node/server/limits.ts';
@@ -40,7 +41,11 @@ test('a burst of watches starts over several iterations of the event loop', asyn
   const ports = { clock, observer: NOOP_OBSERVER, ...node.etcd, access: openAccess() };
   const admission = new Admission(limits, ports);
   const listener = await startGrpcListener();
-  addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+  addEtcdMethods(
+    listener.server,
+    { ...ports, opener: new CallOpener(ports) },
+    { ...node.server, ...ports, admission, limits },
+  );
   const session = connect(`http://127.0.0.1:${listener.port}`);
   t.after(() => Promise.all([session.destroy(), listener.close()]));
   const run = t.mock.method(WatchStream.prototype, 'run');
@@ -79,7 +84,11 @@ test('cancelled watches leave the queue of those that wait to start', async (t) 
   const ports = { clock, observer: NOOP_OBSERVER, ...node.etcd, access: openAccess() };
   const admission = new Admission(limits, ports);
   const listener = await startGrpcListener();
-  addEtcdServices(listener.server, { ...ports, admission, limits, requests: node.requests });
+  addEtcdMethods(
+    listener.server,
+    { ...ports, opener: new CallOpener(ports) },
+    { ...node.server, ...ports, admission, limits },
+  );
   const client = new RawClient(listener.port);
   t.after(() => Promise.all([client.socket.destroy(), listener.close()]));
   const run = t.mock.method(WatchStream.prototype, 'run');

@@ -5,10 +5,10 @@ import type { CallOptions } from '../../../src/lib/backup/api/call-options.ts';
 import { encodeEntries } from '../../../src/lib/backup/api/entries.ts';
 import type { RestoreStatus } from '../../../src/lib/backup/api/restore-service.ts';
 import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
+import type { ShardView } from '../../../src/node/features/admin/admin-service.ts';
 import { RESTORE } from '../../../src/node/features/backup/restore/restore-operation.ts';
 import type { RestoreCall } from '../../../src/node/features/backup/restore/restore-requests.ts';
 import type { ShardPhase } from '../../../src/node/features/kv/state/restore/restore-state.ts';
-import type { ShardView } from '../../../src/node/server/admin/admin-service.ts';
 import type { Node } from '../../../src/node/wiring/node.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 

@@ -10,7 +10,7 @@ import type {
 import { keyAfter, utf8, view } from '../../../src/lib/kernel/bytes.ts';
 import type { BackupRequest } from '../../../src/lib/wire/gen/matrixkv/v1/backup_pb.ts';
 import type { Wire } from '../../../src/node/core/transport/wire-port.ts';
-import type { ShardView } from '../../../src/node/server/admin/admin-service.ts';
+import type { ShardView } from '../../../src/node/features/admin/admin-service.ts';
 import { interceptingWire } from './intercepting-wire.ts';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster.ts';
 

@@ -7,8 +7,8 @@ import { AccessControl } from '../../../src/lib/auth/access-control.ts';
 import type { Permission } from '../../../src/lib/auth/policy.ts';
 import { EMPTY, type KeyRange, utf8, view } from '../../../src/lib/kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
+import { authorizedKv } from '../../../src/node/features/kv/server/authorized-kv.ts';
 import { SESSIONS_MAX } from '../../../src/node/features/machine/session-records.ts';
-import { authorizedKv } from '../../../src/node/server/authorized-kv.ts';
 import { MemoryPolicy } from '../../../src/node/server/testing/memory-policy.ts';
 import { NodeCluster } from './node-cluster.ts';
 import { authenticate, OperationStream } from './operation-stream.ts';
@@ -106,7 +106,7 @@ test('a user can neither learn a session id nor lock others out with its own', a
 
 test('the key-value service rejects a call that has no credential', async () => {
   const access = new AccessControl({ clock, observer: NOOP_OBSERVER, policy: new MemoryPolicy() });
-  const kv = authorizedKv({ kv: node.kv, access, clock });
+  const kv = authorizedKv(node.kv, { access, clock });
   await assert.rejects(kv.get(utf8('a/secret'), context()), /has bypassed authentication/);
 });
 

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { batchBodyBytesMax, DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
+import { batchBodyBytesMax } from '../../../src/node/features/kv/server/request-limits.ts';
+import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { startMemoryNode } from '../../../src/node/server/testing/memory-node.ts';
 import { field, GrpcConnection, http, operate } from '../../harness/raw-protocols.ts';
 

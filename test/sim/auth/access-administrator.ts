@@ -12,7 +12,7 @@ import { must } from '../../../src/lib/kernel/assert.ts';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { between } from '../../../src/lib/kernel/random.ts';
-import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
+import type { AdminService } from '../../../src/node/features/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { Actor, ActorContext } from '../simulation.ts';
 import { type Acknowledgement, Grant, STALE_MS_MAX } from './grant.ts';

@@ -8,7 +8,7 @@ import { type Clock, sleep } from '../../../src/lib/kernel/clock.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { between, chance, type Random } from '../../../src/lib/kernel/random.ts';
 import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
-import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
+import type { AdminService } from '../../../src/node/features/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import { keyNamed } from '../clients/simulated-client.ts';
 import type { Target } from '../world/targets.ts';

@@ -11,7 +11,7 @@ import type {
   AdminService,
   MemberChange,
   MemberView,
-} from '../../../src/node/server/admin/admin-service.ts';
+} from '../../../src/node/features/admin/admin-service.ts';
 import { isRejection } from '../clients/rejections.ts';
 import type { Deployment } from '../world/deployment.ts';
 import type { World } from '../world/world.ts';

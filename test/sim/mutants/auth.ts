@@ -22,7 +22,7 @@ export const AUTH: readonly Mutant[] = [
     text: 'A node that cannot reach Prophet uses its access policy forever',
     edits: [
       {
-        file: 'node/server/auth/policy-cache.ts',
+        file: 'node/access/policy-cache.ts',
         replace: 'if (this.#expiryTimer !== undefined) return undefined;',
         by: 'if (this.#policy !== undefined) return undefined;',
       },
@@ -36,7 +36,7 @@ export const AUTH: readonly Mutant[] = [
     text: 'A revocation returns before the nodes have loaded it, without naming them',
     edits: [
       {
-        file: 'node/server/auth/policy-admin.ts',
+        file: 'node/features/auth/policy-admin.ts',
         replace: 'const query = { minRevision: revision,',
         by: 'if (change.type !== "create-token") return { revision, pendingNodes: [] };\nconst query = { minRevision: revision,',
       },
@@ -60,7 +60,7 @@ export const AUTH: readonly Mutant[] = [
     text: 'Only the first key of a batch is checked against the permissions',
     edits: [
       {
-        file: 'node/server/authorized-kv.ts',
+        file: 'node/features/kv/server/authorized-kv.ts',
         replace: 'for (const write of writes) {',
         by: 'for (const write of writes.slice(0, 1)) {',
       },

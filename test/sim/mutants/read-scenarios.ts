@@ -6,7 +6,7 @@ import { rangeContains, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { sleep } from '../../../src/lib/kernel/clock.ts';
 import { between } from '../../../src/lib/kernel/random.ts';
 import type { CallContext } from '../../../src/node/core/routing/call-context.ts';
-import type { AdminService, ShardView } from '../../../src/node/server/admin/admin-service.ts';
+import type { AdminService, ShardView } from '../../../src/node/features/admin/admin-service.ts';
 import type { Fault } from '../faults/faults.ts';
 import { violated } from '../invariants/violation.ts';
 import { callNode } from '../watches/node-calls.ts';

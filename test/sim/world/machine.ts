@@ -8,8 +8,8 @@ import type { Engine, WriteOperation } from '../../../src/node/core/storage/engi
 import type { MemoryNetwork } from '../../../src/node/core/transport/testing/memory-wire.ts';
 import type { Envelope } from '../../../src/node/core/transport/transport.ts';
 import type { Wire } from '../../../src/node/core/transport/wire-port.ts';
+import type { AdminService } from '../../../src/node/features/admin/admin-service.ts';
 import type { KvService } from '../../../src/node/features/kv/kv-service.ts';
-import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 import { type DiskSpace, tellsOfDisk } from './disk-faults.ts';
 import type { Lossiness } from './lossy-transport.ts';
 import { processWire } from './process-wire.ts';

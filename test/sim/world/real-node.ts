@@ -10,8 +10,8 @@ import {
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
 import { chance, fork, type Random } from '../../../src/lib/kernel/random.ts';
 import { NodeTransport } from '../../../src/node/core/transport/node-transport.ts';
+import type { AdminService } from '../../../src/node/features/admin/admin-service.ts';
 import type { KvService } from '../../../src/node/features/kv/kv-service.ts';
-import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 import { DEFAULT_SERVER_LIMITS } from '../../../src/node/server/limits.ts';
 import { build, type Node } from '../../../src/node/wiring/node.ts';
 import type { NodeConfig } from '../../../src/node/wiring/node-config.ts';

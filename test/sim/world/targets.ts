@@ -4,9 +4,9 @@ import type { PolicyService } from '../../../src/lib/auth/policy-service.ts';
 import type { RestoreService } from '../../../src/lib/backup/api/restore-service.ts';
 import type { ClusterSnapshotService } from '../../../src/lib/backup/api/snapshot-service.ts';
 import type { Clock } from '../../../src/lib/kernel/clock.ts';
+import type { AdminService } from '../../../src/node/features/admin/admin-service.ts';
 import type { InstalledEtcd } from '../../../src/node/features/etcd/install-etcd.ts';
 import type { KvService } from '../../../src/node/features/kv/kv-service.ts';
-import type { AdminService } from '../../../src/node/server/admin/admin-service.ts';
 
 export interface Target {
   readonly name: string;

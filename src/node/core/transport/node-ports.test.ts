@@ -10,16 +10,12 @@ import { Client, credentials } from '@grpc/grpc-js';
 import { dialGrpc, dialTcpOn } from '../../../client/ports.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../lib/kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { toMethodDefinition } from '../../../lib/wire/grpc/grpc.ts';
 import type { Method } from '../../../lib/wire/protobuf/service.ts';
 import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../lib/wire/streams/link.ts';
-import { addKvService } from '../../server/grpc/public-services.ts';
-import { DEFAULT_SERVER_LIMITS } from '../../server/limits.ts';
 import { SharedPort } from '../../server/shared-port.ts';
-import { MemoryAdmin, MemoryKv } from '../../server/testing/memory-services.ts';
-import { openAccess } from '../../server/testing/open-access.ts';
+import { addMemoryServices } from '../../server/testing/memory-services.ts';
 import { GrpcWire } from './grpc-wire.ts';
 import { TcpWire } from './tcp-wire.ts';
 
@@ -28,13 +24,11 @@ const clock = new SystemClock();
 
 /** The addresses of a node that ends each stream in order at its first frame. */
 async function start(): Promise<{ nodes: string; users: string }> {
-  const services = { kv: new MemoryKv(clock), admin: new MemoryAdmin() };
-  const options = { ...services, clock, observer: NOOP_OBSERVER, limits: DEFAULT_SERVER_LIMITS };
   const closers: (() => Promise<void>)[] = [];
   const wire = new TcpWire({
     clock,
     addServices: (host) => {
-      const handle = addKvService(host, { ...options, access: openAccess() });
+      const handle = addMemoryServices(host);
       closers.push(() => handle.close());
     },
   });

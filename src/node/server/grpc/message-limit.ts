@@ -3,11 +3,9 @@
 
 import { decompress } from '../../../lib/grpc-server/decompress.ts';
 import type { Prefix } from '../../../lib/grpc-server/message-queue.ts';
-import { messageTooLong, type StatusError } from '../../../lib/grpc-server/status.ts';
+import type { StatusError } from '../../../lib/grpc-server/status.ts';
 import { hasCode, type MatrixError } from '../../../lib/kernel/errors.ts';
-import { MESSAGE_BYTES_MAX } from '../../../lib/wire/streams/frame-reader.ts';
 import type { Allocation } from '../admission.ts';
-import { messageBytesMax, messageTooLarge, type ServerLimits } from '../limits.ts';
 
 /** Incompressible data grows slightly when it is compressed. */
 const COMPRESSED_GROWTH = 1.01;
@@ -50,16 +48,6 @@ export async function decompressRequest(
     if (bytesMax === undefined || bytesMax <= limit.bytesMax) throw error;
     return await decompressWithin(message, { ...options, limit: { ...limit, bytesMax } });
   }
-}
-
-export function kvMessageLimit(limits: ServerLimits): MessageLimit {
-  return {
-    bytesMax: messageBytesMax(limits),
-    tooLarge: (bytes) =>
-      bytes <= MESSAGE_BYTES_MAX
-        ? messageTooLarge(limits)
-        : messageTooLong(bytes, MESSAGE_BYTES_MAX),
-  };
 }
 
 function fits({ length, isCompressed }: Prefix, bytesMax: number): boolean {

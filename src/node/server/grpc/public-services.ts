@@ -1,136 +1,78 @@
-// The public gRPC API: adds the KV service, the standard health service and server reflection to
-// the node's gRPC server.
+// The public gRPC API: adds the services of the features, the standard health service and server
+// reflection to the node's gRPC server.
 
 import type { AccessControl } from '../../../lib/auth/access-control.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
-import type { Requirement } from '../../../lib/auth/policy.ts';
 import type { Call } from '../../../lib/grpc-server/call.ts';
-import { PREFIX_BYTES } from '../../../lib/grpc-server/message-queue.ts';
 import type { GrpcServer } from '../../../lib/grpc-server/server.ts';
 import { OK } from '../../../lib/grpc-server/status.ts';
-import { type Clock, every } from '../../../lib/kernel/clock.ts';
-import type { Observer } from '../../../lib/kernel/observer.ts';
+import { every, waitAtMost } from '../../../lib/kernel/clock.ts';
 import { Health } from '../../../lib/wire/gen/grpc/health/v1/health_pb.ts';
 import { ServerReflection } from '../../../lib/wire/gen/grpc/reflection/v1/reflection_pb.ts';
-import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
-import { toCallStatus, withPrefix } from '../../../lib/wire/grpc/call-messages.ts';
-import type { Method } from '../../../lib/wire/protobuf/service.ts';
-import type { KvService } from '../../features/kv/kv-service.ts';
-import type { AdminService } from '../admin/admin-service.ts';
-import { Admission } from '../admission.ts';
-import { authorizedKv } from '../authorized-kv.ts';
-import { toFailure } from '../failure.ts';
-import { assertLimits, type ServerLimits } from '../limits.ts';
-import { KV_OPERATIONS, type KvOperation, OPERATIONS, type Operation } from '../operations.ts';
-import { RequestMetrics } from '../request-metrics.ts';
-import { socketAccounts } from '../socket-accounts.ts';
-import { WatchPoller } from '../watch-poller.ts';
-import type { AdmittedCall } from './admitted-call.ts';
-import { authorizeCall, type CallRule } from './call-authorizer.ts';
+import { withPrefix } from '../../../lib/wire/grpc/call-messages.ts';
+import type { Service } from '../../../lib/wire/protobuf/service.ts';
+import type { FeatureApi, ServerContext } from '../feature-api.ts';
+import { authorizeCall } from './call-authorizer.ts';
 import { HealthService } from './health-service.ts';
-import { kvMessageLimit } from './message-limit.ts';
 import type { Reflector } from './reflection.ts';
-import { finishCalls, type ServiceHandle } from './service-handle.ts';
-import { receiveRequest } from './single-request.ts';
 import { readSmallRequests } from './small-requests.ts';
-import { type UnaryCall, UnaryCalls } from './unary-call.ts';
-import { serveWatch } from './watch-call.ts';
 
-export interface KvServiceOptions {
-  readonly kv: KvService;
-  readonly admin: AdminService;
-  readonly access: AccessControl;
-  readonly clock: Clock;
-  readonly observer: Observer;
-  readonly limits: ServerLimits;
-  /** The node's memory budget. Without it, the service creates its own. */
-  readonly admission?: Admission;
-  /** The node's request counters. Without them, the service creates its own. */
-  readonly requests?: RequestMetrics;
+export interface PublicServices {
+  /**
+   * Reports NOT_SERVING, ends all watches, and waits up to `closeGraceMs` for the calls in flight.
+   * A GOAWAY tells clients which calls were not accepted, so they can retry those elsewhere. The
+   * server stays open, because peers still use it.
+   */
+  close(): Promise<void>;
 }
 
-type Serve = (admitted: AdmittedCall, credential: Credential) => void;
+interface Offer {
+  readonly apis: readonly FeatureApi[];
+  readonly isReady: () => boolean;
+}
 
 /** The health service polls, because the node does not notify it of changes. */
 const HEALTH_INTERVAL_MS = 1000;
 /** Older tools know only v1alpha, which has the same messages. */
 const REFLECTION_SERVICES = [ServerReflection.typeName, 'grpc.reflection.v1alpha.ServerReflection'];
 
-/** Closing the handle reports NOT_SERVING, ends all watches, and waits for the calls in flight. */
-export function addKvService(server: GrpcServer, options: KvServiceOptions): ServiceHandle {
-  const { admin, access, clock, limits } = options;
-  assertLimits(limits);
-  const admission = options.admission ?? new Admission(limits, options);
-  addKvMethods(server, { ...options, admission });
-  addReflection(server, access);
-  const health = new HealthService([KV.typeName]);
+export function addPublicServices(
+  server: GrpcServer,
+  { clock, limits, access, admission }: ServerContext,
+  { apis, isReady }: Offer,
+): PublicServices {
+  for (const { grpc } of apis) grpc?.addMethods(server);
+  const listed = servicesOf(apis.filter(({ isForeign }) => !isForeign));
+  addReflection(server, access, [...listed, Health]);
+  const health = new HealthService(listed.map(({ typeName }) => typeName));
   health.addTo(server);
-  health.report(admin.health().isReady);
-  const timer = every(clock, HEALTH_INTERVAL_MS, () => health.report(admin.health().isReady));
+  health.report(isReady());
+  const timer = every(clock, HEALTH_INTERVAL_MS, () => health.report(isReady()));
   return {
     close: () => {
       timer.cancel();
       health.report(false);
       admission.endWatchers();
-      return finishCalls(server, [KV.typeName], options);
+      const names = new Set(servicesOf(apis).map(({ typeName }) => typeName));
+      return waitAtMost(server.finish(names), { clock, timeoutMs: limits.closeGraceMs });
     },
   };
 }
 
-function addKvMethods(
-  server: GrpcServer,
-  options: KvServiceOptions & { readonly admission: Admission },
-): void {
-  const { access, clock, observer, limits } = options;
-  const backend = { kv: authorizedKv(options), limits };
-  const meters = (options.requests ?? new RequestMetrics(observer.metrics)).of('grpc');
-  const accountOf = socketAccounts(options.admission);
-  const limit = kvMessageLimit(limits);
-  const add = (name: KvOperation | 'watch', requirement: Requirement, serve: Serve): void => {
-    const [method, meter] = [KV.methods[name].name, meters[name]];
-    const explain: AdmittedCall['explain'] = (error) => {
-      const failure = toFailure(error, { clock, observer, route: `gRPC ${method}` });
-      return { status: toCallStatus(failure), code: failure.code };
-    };
-    const rule: CallRule = {
-      access,
-      requirement,
-      serve: (call, credential) => {
-        const account = accountOf(call.connection.socket).ofUser(credential.user);
-        serve({ call, account, limit, meter, explain }, credential);
-      },
-      onDenied: ({ code }) => meter.rejected(code),
-    };
-    server.addMethod(KV.typeName, method, (call) => authorizeCall(call, rule));
-  };
-  const unaryCalls = new UnaryCalls(options);
-  for (const name of KV_OPERATIONS) {
-    const method: Method = KV.methods[name];
-    const { isWrite, permission, run: perform }: Operation = OPERATIONS[name];
-    const run: UnaryCall['run'] = (bytes, context) =>
-      perform(backend, method.request.decodeRequest(bytes), context);
-    // The metrics of native calls count a message without its prefix.
-    const send: UnaryCall['send'] = (result, { writer }) =>
-      Math.max(0, writer.write(method.response, result) - PREFIX_BYTES);
-    add(name, permission, (admitted, credential) =>
-      unaryCalls.serve({ credential, isWrite, run, send, ...admitted }),
-    );
-  }
-  const ports = { clock, observer, limits, poller: new WatchPoller(backend.kv, observer.metrics) };
-  add('watch', 'read', (admitted, credential) =>
-    receiveRequest(admitted, (request, allocation) => {
-      void serveWatch({ ...admitted, request, credential, allocation }, ports);
-    }),
-  );
+function servicesOf(apis: readonly FeatureApi[]): readonly Service[] {
+  return apis.flatMap(({ grpc }) => grpc?.services ?? []);
 }
 
-/** Reflection lists only the KV and health services, because the peer protocol is internal. */
-function addReflection(server: GrpcServer, access: AccessControl): void {
+function addReflection(
+  server: GrpcServer,
+  access: AccessControl,
+  listed: readonly Service[],
+): void {
   const { name, request: codec, response } = ServerReflection.methods.serverReflectionInfo;
   const requirement = 'authenticated';
   let loaded: Promise<Reflector> | undefined;
   const serve = (call: Call, credential: Credential): void => {
-    loaded ??= import('./reflection.ts').then(({ reflectionOf }) => reflectionOf([KV, Health]));
+    loaded ??= import('./reflection.ts').then(({ reflectionOf }) => reflectionOf(listed));
     void loaded.then((reflect) =>
       readSmallRequests(call, {
         codec,

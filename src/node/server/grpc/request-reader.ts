@@ -3,7 +3,7 @@
 
 import { incompleteRequest } from '../../../lib/grpc-server/status.ts';
 import type { Allocation } from '../admission.ts';
-import { DISCONNECTED } from '../watch-poller.ts';
+import { DISCONNECTED } from '../failure.ts';
 import type { AdmittedCall } from './admitted-call.ts';
 import { checkPrefix, decompressRequest } from './message-limit.ts';
 

@@ -9,14 +9,11 @@ import { deflateSync, gzipSync } from 'node:zlib';
 import { startGrpcListener } from '../../../lib/grpc-server/testing/grpc-listener.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
-import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { KV } from '../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { Admission } from '../admission.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
 import { startMemoryNode } from '../testing/memory-node.ts';
-import { MemoryAdmin, MemoryKv } from '../testing/memory-services.ts';
-import { openAccess } from '../testing/open-access.ts';
-import { addKvService } from './public-services.ts';
+import { addMemoryServices, MemoryKv, testContext } from '../testing/memory-services.ts';
 
 interface Served {
   readonly kv: MemoryKv;
@@ -31,8 +28,7 @@ async function serve(): Promise<Served> {
   const { server, port, close } = await startGrpcListener({ clock });
   const kv = new MemoryKv(clock);
   const admission = new Admission(limits);
-  const services = { kv, admin: new MemoryAdmin(), access: openAccess(), admission };
-  const handle = addKvService(server, { ...services, clock, observer: NOOP_OBSERVER, limits });
+  const handle = addMemoryServices(server, testContext({ clock, admission }), { kv });
   const session = connect(`http://127.0.0.1:${port}`);
   await once(session, 'remoteSettings');
   after(async () => {

@@ -6,12 +6,11 @@ import { OK, type Status } from '../../../lib/grpc-server/status.ts';
 import type { Clock, Timer } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { SharedTimers } from '../../../lib/retry/shared-timers.ts';
-import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Allocation } from '../admission.ts';
-import { GRACE_MS, startSafetyNet } from '../failure.ts';
+import { DISCONNECTED, GRACE_MS, startSafetyNet } from '../failure.ts';
 import type { ServerLimits } from '../limits.ts';
 import { codeOfResult, type RequestCode } from '../request-metrics.ts';
-import { DISCONNECTED } from '../watch-poller.ts';
+import type { RequestContext } from '../routes/route.ts';
 import { type AdmittedCall, failureOf } from './admitted-call.ts';
 import { ResponseWriter } from './response-writer.ts';
 import { receiveRequest } from './single-request.ts';
@@ -20,7 +19,7 @@ export interface UnaryCall extends AdmittedCall {
   readonly credential: Credential;
   readonly isWrite: boolean;
   /** Takes the encoded request, so that the client gets a decoding error in detail. */
-  run(request: Uint8Array, context: KvContext & { readonly signal: AbortSignal }): Promise<object>;
+  run(request: Uint8Array, context: RequestContext): Promise<object>;
   /** Writes the result of `run`, and returns its size. */
   send(response: object, running: RunningCall): number | Promise<number>;
 }

@@ -2,18 +2,11 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { AssertionError } from '../../../lib/kernel/assert.ts';
-import { SystemClock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../lib/kernel/observer.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
-import { EMPTY_KEYSPACES, NO_CHANGES } from '../testing/empty-keyspaces.ts';
-import { EMPTY_RESTORE } from '../testing/empty-restore.ts';
-import { MemoryClusterSnapshots } from '../testing/memory-cluster-snapshots.ts';
-import { MemoryPolicy } from '../testing/memory-policy.ts';
 import { ManualClock, startTestServer } from '../testing/memory-services.ts';
-import { openAccess } from '../testing/open-access.ts';
-import { startHttpServer } from './http-server.ts';
 
 /** Sends bytes as they are and answers everything that comes back until the connection closes. */
 function exchange(port: number, text: string): Promise<string> {
@@ -298,23 +291,8 @@ test('close() aborts requests that do not finish in time', async () => {
 });
 
 test('a port that is in use is reported in one clear sentence', async () => {
-  const { server, kv, admin } = await startTestServer();
-  const second = startHttpServer({
-    host: '127.0.0.1',
-    port: server.port,
-    restore: EMPTY_RESTORE,
-    keyspaces: EMPTY_KEYSPACES,
-    keyspaceChanges: NO_CHANGES,
-    access: openAccess(),
-    kv,
-    admin,
-    snapshots: new MemoryClusterSnapshots(),
-    policyAdmin: new MemoryPolicy(),
-    clock: new SystemClock(),
-    observer: NOOP_OBSERVER,
-    limits: DEFAULT_SERVER_LIMITS,
-    metricsText: async () => ({ contentType: 'text/plain', body: '' }),
-  });
+  const { server } = await startTestServer();
+  const second = startTestServer({ port: server.port });
   await assert.rejects(second, (error: unknown) => {
     assert.ok(error instanceof MatrixError);
     assert.equal(error.code, 'UNAVAILABLE');

@@ -11,19 +11,15 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createListener, type Server as Listener, type Socket } from 'node:net';
-import type { AccessControl } from '../../../lib/auth/access-control.ts';
+import { waitAtMost } from '../../../lib/kernel/clock.ts';
 import { messageOf, systemCodeOf } from '../../../lib/kernel/error-text.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { HostPort } from '../../../lib/kernel/quantity.ts';
-import { Admission } from '../admission.ts';
-import { authorizedKv } from '../authorized-kv.ts';
-import { waitAtMost } from '../failure.ts';
-import { assertLimits } from '../limits.ts';
-import { RequestMetrics } from '../request-metrics.ts';
+import type { ServerContext } from '../feature-api.ts';
+import type { OwnNames } from '../routes/input/origin-check.ts';
 import type { Route } from '../routes/route.ts';
-import { RouteMatcher } from '../routes/route-matcher.ts';
+import { type OtherRoutes, RouteMatcher } from '../routes/route-matcher.ts';
 import { RouteRunner } from '../routes/route-runner.ts';
-import { allRoutes, type RouteOptions } from '../routes/route-table.ts';
 import { SharedPort, type SharedPortOptions } from '../shared-port.ts';
 import { socketAccounts } from '../socket-accounts.ts';
 import { FastPath } from './fast-path.ts';
@@ -32,38 +28,24 @@ import { idleSearch } from './idle-connections.ts';
 import type { OpenConnections } from './open-connections.ts';
 import { RequestHandler } from './request-handler.ts';
 
-export interface HttpServerOptions extends RouteOptions {
-  readonly host: string;
+export interface HttpServerOptions extends OwnNames {
   /** 0 selects a free port. */
   readonly port: number;
   /** Further addresses, each with its own limit on connections. */
   readonly extraAddresses?: readonly HostPort[];
+  readonly routes: readonly Route[];
   /** The ports that serve only a part of the APIs. */
   readonly restriction?: PortRestriction | undefined;
-  readonly access: AccessControl;
-  /** The node's memory budget. Without it, the server creates its own. */
-  readonly admission?: Admission;
-  /** The node's request counters. Without them, the server creates its own. */
-  readonly requests?: RequestMetrics;
-  /** Receives gRPC and native-protocol connections. Without it, they are rejected. */
-  readonly acceptHttp2?: SharedPortOptions['acceptHttp2'];
-  /** Ends TLS before the protocol is detected. It applies only with `acceptHttp2`. */
+  /** Receives gRPC and native-protocol connections. */
+  readonly acceptHttp2: SharedPortOptions['acceptHttp2'];
+  /** Ends TLS before the protocol is detected. */
   readonly detect?: SharedPortOptions['detect'];
-  /**
-   * The routes of other APIs on this port, which the list at `/` omits. Each replaces a native
-   * route with the same method and path.
-   */
-  readonly extraRoutes?: readonly Route[];
   /** Counts all connections of the process. */
   readonly openConnections?: OpenConnections;
 }
 
-export interface PortRestriction {
+export interface PortRestriction extends OtherRoutes {
   covers(socket: Socket): boolean;
-  /** These replace all other routes. */
-  readonly routes: readonly Route[];
-  /** Tells a client why it gets nothing else. */
-  readonly reason: string;
 }
 
 export interface HttpServer {
@@ -105,20 +87,17 @@ const LISTEN_REASONS: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'the DNS lookup of the host name failed',
 };
 
-export async function startHttpServer(options: HttpServerOptions): Promise<HttpServer> {
-  const { host, port, clock, observer, limits, acceptHttp2, detect, extraAddresses = [] } = options;
-  assertLimits(limits);
-  const admission = options.admission ?? new Admission(limits, options);
-  const requests = options.requests ?? new RequestMetrics(observer.metrics);
-  const { extraRoutes = [], restriction } = options;
-  const routes = allRoutes({ ...options, kv: authorizedKv(options) }).filter(
-    ({ method, path }) => !extraRoutes.some((one) => one.method === method && one.path === path),
-  );
-  const matcher = new RouteMatcher([...routes, ...extraRoutes]);
-  const restricted = new RouteMatcher(restriction?.routes ?? [], restriction?.reason);
+export async function startHttpServer(
+  context: ServerContext,
+  options: HttpServerOptions,
+): Promise<HttpServer> {
+  const { clock, observer, limits, admission } = context;
+  const { host, port, routes, restriction, acceptHttp2, detect, extraAddresses = [] } = options;
+  const matcher = new RouteMatcher(routes);
+  const restricted = new RouteMatcher(routes, restriction);
   const service = {
     matcherOf: (socket: Socket) => (restriction?.covers(socket) === true ? restricted : matcher),
-    runner: new RouteRunner({ ...options, requests }),
+    runner: new RouteRunner(context, options),
     accountOf: socketAccounts(admission),
   };
   const server = createServer({
@@ -136,7 +115,7 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
   const connections = manageConnections(server, clock, (exchange) => handler.handle(exchange));
   const fastPath: FastPath = new FastPath({ server, clock, ...service });
   const evictIdle = idleSearch(clock, [connections, fastPath]);
-  const sharedPort = acceptHttp2 && new SharedPort({ server, clock, acceptHttp2, detect });
+  const sharedPort = new SharedPort({ server, clock, acceptHttp2, detect });
   const extras: Listener[] = [];
   const open = (listener: Listener, address: HostPort): Promise<void> => {
     listener.maxConnections = limits.connectionsMax;
@@ -170,10 +149,9 @@ export async function startHttpServer(options: HttpServerOptions): Promise<HttpS
     });
     fastPath.close();
     for (const extra of extras) extra.close();
-    const closed = new Promise((resolve) => server.close(resolve));
-    // With a shared port, the server emits `close` only after the wire has closed its connections
-    // too.
-    await (sharedPort?.close() ?? closed);
+    // The server emits `close` only after the wire has closed its connections too.
+    server.close();
+    await sharedPort.close();
     timer.cancel();
   };
   let closing: Promise<void> | undefined;

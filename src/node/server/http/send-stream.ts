@@ -4,9 +4,8 @@
 import type { ServerResponse } from 'node:http';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import type { Account, Allocation } from '../admission.ts';
+import { DISCONNECTED, LAST_READ_MS } from '../failure.ts';
 import type { RouteResponse } from '../routes/route.ts';
-import { DISCONNECTED } from '../watch-poller.ts';
-import { LAST_READ_MS } from '../watch-stream.ts';
 import type { Exchange } from './http-connection.ts';
 
 export interface StreamExchange extends Exchange {

@@ -2,14 +2,25 @@
 
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import { optionsResponse, unknownPathResponse, wrongMethodResponse } from './http-errors.ts';
-import { KEY_PATH, KV_PREFIX } from './kv-routes.ts';
 import type { Route, RouteResponse } from './route.ts';
 import { pathOf } from './route-runner.ts';
 
 export interface RouteMatch {
   readonly route: Route;
-  /** The decoded values of the `{name}` segments. A key is not among them. */
+  /** The decoded values of the `{name}` segments. A raw tail is not among them. */
   readonly params: Readonly<Record<string, string>>;
+}
+
+export interface OtherRoutes {
+  /** These replace all other routes. */
+  readonly routes: readonly Route[];
+  /** Tells a client why it gets nothing else. */
+  readonly reason: string;
+}
+
+interface RawTail {
+  readonly path: string;
+  readonly prefix: string;
 }
 
 /** Longer than any name, and any id except that of a lease. */
@@ -19,17 +30,20 @@ export class RouteMatcher {
   readonly #routes: readonly Route[];
   readonly #advice: string | undefined;
   readonly #byPath: ReadonlyMap<string, readonly Route[]>;
+  readonly #rawTails: readonly RawTail[];
 
-  /** `advice` ends the error for an unknown path. */
-  constructor(routes: readonly Route[], advice?: string) {
-    this.#advice = advice;
-    this.#routes = routes;
-    this.#byPath = Map.groupBy(routes, ({ path }) => path);
+  /** `only` serves other routes instead, and its `reason` ends the error for an unknown path. */
+  constructor(routes: readonly Route[], only?: OtherRoutes) {
+    this.#advice = only?.reason;
+    this.#routes = only?.routes ?? routes;
+    this.#byPath = Map.groupBy(this.#routes, ({ path }) => path);
+    const rawPaths = new Set(routes.filter((route) => route.hasRawTail).map(({ path }) => path));
+    this.#rawTails = [...rawPaths].map((path) => ({ path, prefix: prefixOf(path) }));
   }
 
-  /** Finds a `/v1/kv/{key}` route or one without parameters, in one lookup and without decoding. */
+  /** Finds a route with a raw tail or without parameters, in one lookup and without decoding. */
   findExact(method: string, rawUrl: string): Route | undefined {
-    const path = rawUrl.startsWith(KV_PREFIX) ? KEY_PATH : pathOf(rawUrl);
+    const path = this.#rawTailOf(rawUrl)?.path ?? pathOf(rawUrl);
     return this.#byPath.get(path)?.find((route) => route.method === method);
   }
 
@@ -38,11 +52,10 @@ export class RouteMatcher {
     const method = requestMethod === 'HEAD' ? 'GET' : requestMethod;
     const exact = this.findExact(method, rawUrl);
     if (exact !== undefined) return { route: exact, params: {} };
-    // A key may contain any bytes, so it must not be decoded as UTF-8 or split at slashes.
-    if (rawUrl.startsWith(KV_PREFIX)) return undefined;
+    if (this.#rawTailOf(rawUrl) !== undefined) return undefined;
     const segments = decodeSegments(rawUrl);
     for (const route of this.#routes) {
-      if (route.method !== method || route.path === KEY_PATH) continue;
+      if (route.method !== method || route.hasRawTail) continue;
       const params = matchSegments(route, segments);
       if (params !== undefined) return { route, params };
     }
@@ -57,6 +70,11 @@ export class RouteMatcher {
     return optionsResponse(this.#rejection(rawPath === '*' ? '/' : rawPath));
   }
 
+  #rawTailOf(rawUrl: string): RawTail | undefined {
+    for (const tail of this.#rawTails) if (rawUrl.startsWith(tail.prefix)) return tail;
+    return undefined;
+  }
+
   #rejection(rawPath: string): RouteResponse {
     const methods = this.#routes
       .filter((route) => isPathOf(route, rawPath))
@@ -65,6 +83,10 @@ export class RouteMatcher {
       ? unknownPathResponse(rawPath, this.#advice)
       : wrongMethodResponse(rawPath, [...new Set(methods)]);
   }
+}
+
+function prefixOf(path: string): string {
+  return path.slice(0, path.indexOf('{'));
 }
 
 /** Drops the query and the fragment. The asterisk form of a request target counts as the root. */
@@ -96,7 +118,7 @@ function checkParam({ hasLongParams }: Route, segment: string): string {
 }
 
 function isPathOf(route: Route, rawPath: string): boolean {
-  if (route.path === KEY_PATH) return rawPath.startsWith(KV_PREFIX);
+  if (route.hasRawTail) return rawPath.startsWith(prefixOf(route.path));
   const wanted = route.path.split('/');
   const given = rawPath.split('/');
   return (

@@ -2,17 +2,17 @@
 // deadline, calls the handler, records metrics and the audit line, and converts any failure into an
 // error response.
 
-import type { AccessControl, ClientConnection } from '../../../lib/auth/access-control.ts';
+import type { ClientConnection } from '../../../lib/auth/access-control.ts';
 import type { ClientSocket } from '../../../lib/auth/caller.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
-import type { Clock } from '../../../lib/kernel/clock.ts';
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
-import type { Observer, Series } from '../../../lib/kernel/observer.ts';
+import type { Series } from '../../../lib/kernel/observer.ts';
 import type { Allocation } from '../admission.ts';
 import { NOT_YET } from '../budget/reservation.ts';
 import { toFailure, withinDeadline } from '../failure.ts';
+import type { ServerContext } from '../feature-api.ts';
 import { JSON_BYTES_PER_BYTE, type ServerLimits } from '../limits.ts';
-import { type Meter, NO_METER, type RequestMetrics } from '../request-metrics.ts';
+import { type Meter, NO_METER } from '../request-metrics.ts';
 import { errorResponse } from './http-errors.ts';
 import { checkWriteHeaders } from './input/ignored-restrictions.ts';
 import { type OriginCheck, type OwnNames, originCheck } from './input/origin-check.ts';
@@ -27,14 +27,6 @@ import {
 
 /** The Content-Range of a complete upload by `curl -C - -T`. An unknown length is sent as -1. */
 const FROM_THE_START = /^bytes 0-(-?\d+)\/(-?\d+)$/i;
-
-export interface RunnerOptions extends OwnNames {
-  readonly clock: Clock;
-  readonly observer: Observer;
-  readonly limits: ServerLimits;
-  readonly requests: RequestMetrics;
-  readonly access: AccessControl;
-}
 
 /** A request as the fast path or the fallback path provides it. */
 export interface IncomingCall {
@@ -67,17 +59,17 @@ interface RouteMeters {
 }
 
 export class RouteRunner {
-  readonly #options: RunnerOptions;
+  readonly #server: ServerContext;
   readonly #meters = new Map<Route, RouteMeters>();
   readonly #checkOrigin: OriginCheck;
 
-  constructor(options: RunnerOptions) {
-    this.#options = options;
-    this.#checkOrigin = originCheck(options, { hasAuth: options.access.isEnabled });
+  constructor(server: ServerContext, names: OwnNames) {
+    this.#server = server;
+    this.#checkOrigin = originCheck(names, { hasAuth: server.access.isEnabled });
   }
 
   connectionOf(socket: ClientSocket): ClientConnection {
-    return this.#options.access.connectionOf(socket);
+    return this.#server.access.connectionOf(socket);
   }
 
   /** Throws unless the caller may use the route. Call it before the body is read. */
@@ -87,7 +79,7 @@ export class RouteRunner {
 
   /** Never rejects. */
   async run(route: Route, call: IncomingCall): Promise<RouteResponse> {
-    const { clock, limits } = this.#options;
+    const { clock, limits } = this.#server;
     const rejection = route.allowsAnyOrigin ? undefined : this.#checkOrigin(route, call.headers);
     if (rejection !== undefined) {
       return this.reject(route, new MatrixError('UNSUPPORTED', rejection), { status: 403 });
@@ -168,7 +160,7 @@ export class RouteRunner {
   }
 
   #failure(route: Route, error: unknown, { request, status }: FailureDetails): RouteResponse {
-    const { clock, observer } = this.#options;
+    const { clock, observer } = this.#server;
     const failure = toFailure(error, { clock, observer, route: nameOf(route) });
     if (route.errorResponse !== undefined) return route.errorResponse(failure, status);
     const fields = route.errorFields?.(request) ?? {};
@@ -179,7 +171,7 @@ export class RouteRunner {
     let series = byStatus.get(status);
     if (series === undefined) {
       const labels = { route: name, status: String(status) };
-      series = this.#options.observer.metrics.series('matrixkv_http_requests_total', labels);
+      series = this.#server.observer.metrics.series('matrixkv_http_requests_total', labels);
       byStatus.set(status, series);
     }
     series.record(1);
@@ -188,7 +180,7 @@ export class RouteRunner {
   #metersOf(route: Route): RouteMeters {
     let meters = this.#meters.get(route);
     if (meters === undefined) {
-      const { observer, requests } = this.#options;
+      const { observer, requests } = this.#server;
       const name = nameOf(route);
       const operation = route.operation ?? route.countsAs;
       meters = {

@@ -4,11 +4,10 @@
 import type { ClientSocket } from '../../../lib/auth/caller.ts';
 import type { Credential } from '../../../lib/auth/credential.ts';
 import type { Requirement } from '../../../lib/auth/policy.ts';
+import type { ReadBudget } from '../../../lib/kernel/budget.ts';
 import type { ErrorCode, MatrixError } from '../../../lib/kernel/errors.ts';
-import type { KvContext } from '../../features/kv/kv-service.ts';
 import type { Account, Allocation } from '../admission.ts';
-import { type KvOperation, OPERATIONS } from '../operations.ts';
-import type { CountedOperation, Meter } from '../request-metrics.ts';
+import type { CountedOperation, Meter, TimedOperation } from '../request-metrics.ts';
 import type { Query } from './input/query.ts';
 
 /**
@@ -27,7 +26,7 @@ export interface Route {
   readonly summary: string;
   readonly kind: RouteKind;
   /** Set on key-value routes, whose requests count in the metrics that all protocols share. */
-  readonly operation?: KvOperation;
+  readonly operation?: TimedOperation;
   /** Counts a route without `operation` in the shared metrics, under this name. */
   readonly countsAs?: CountedOperation;
   readonly bodyBytesMax: number;
@@ -39,6 +38,11 @@ export interface Route {
   readonly isConditional?: true;
   /** The handler limits the length of the path parameters, instead of the matcher. */
   readonly hasLongParams?: true;
+  /**
+   * The last path parameter is the rest of the path, and may hold any bytes. The matcher neither
+   * decodes it nor splits it at slashes, and the handler reads it from `rawPath`.
+   */
+  readonly hasRawTail?: true;
   /** Skips the origin check, because load balancers send probes with their own host names. */
   readonly allowsAnyOrigin?: true;
   /**
@@ -69,11 +73,6 @@ export const POST = { ...PUT, method: 'POST' } as const;
 export const DELETE = { ...PUT, method: 'DELETE' } as const;
 export const PROBE = { ...GET, kind: 'probe', query: 'any' } as const;
 
-/** The fields of a route that serves a key-value operation. */
-export function serving(operation: KvOperation): Pick<Route, 'operation' | 'permission'> {
-  return { operation, permission: OPERATIONS[operation].permission };
-}
-
 export interface Caller {
   readonly socket: ClientSocket;
   readonly headers: Headers;
@@ -88,11 +87,23 @@ export interface RouteRequest {
   readonly socket: ClientSocket;
   readonly headers: Headers;
   readonly body: Uint8Array;
-  readonly context: KvContext;
+  readonly context: RequestContext;
   /** A streamed response must count itself here, because only it knows how it ends. */
   readonly meter: Meter;
   /** Adds details to the audit record of an administrative change. Never pass a secret. */
   audit(details: Readonly<Record<string, unknown>>): void;
+}
+
+/** What the server passes on to the services. A unary gRPC call has the same fields. */
+export interface RequestContext {
+  /** An absolute time on the node's clock, in milliseconds. */
+  readonly deadline: number;
+  /** Aborted when the client goes away, and on a timeout. */
+  readonly signal: AbortSignal;
+  readonly credential: Credential;
+  /** A probe has neither, because it bypasses the memory budget. */
+  readonly allocation?: Allocation | undefined;
+  readonly budget?: ReadBudget | undefined;
 }
 
 /** Indexed by lower-case name, as in Node. */

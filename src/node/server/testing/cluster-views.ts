@@ -2,8 +2,8 @@
 
 import type { Store } from '../../../lib/api/admin/cluster.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
+import type { ClusterView, ShardView } from '../../features/admin/admin-service.ts';
 import type { ClusterEvent } from '../../prophet/events/event-log.ts';
-import type { ClusterView, ShardView } from '../admin/admin-service.ts';
 
 export const SHARD: ShardView = {
   id: 2,

@@ -5,8 +5,7 @@ import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service
 import type { AccessControl } from '../../../lib/auth/access-control.ts';
 import type { ClusterSnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
 import { EMPTY } from '../../../lib/kernel/bytes.ts';
-import type { Clock } from '../../../lib/kernel/clock.ts';
-import { SystemClock } from '../../../lib/kernel/clock.ts';
+import { type Clock, SystemClock } from '../../../lib/kernel/clock.ts';
 import { type Metrics, NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import { type Link, type LinkEvents, NOOP_EVENTS } from '../../../lib/wire/streams/link.ts';
 import {
@@ -18,17 +17,17 @@ import type { ProtocolDetector } from '../../../lib/wire/tcp/first-bytes.ts';
 import type { PeerSecurity } from '../../core/transport/peer-security.ts';
 import { TcpWire } from '../../core/transport/tcp-wire.ts';
 import type { KvService } from '../../features/kv/kv-service.ts';
+import { clientStreams } from '../../features/kv/server/client-stream.ts';
+import { OPERATIONS } from '../../features/kv/server/operations.ts';
 import { Admission } from '../admission.ts';
-import { clientStreams } from '../grpc/client-stream.ts';
-import { addKvService } from '../grpc/public-services.ts';
 import { type HttpServer, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS, type ServerLimits } from '../limits.ts';
 import { RequestMetrics } from '../request-metrics.ts';
+import { routeTable } from '../routes/route-table.ts';
 import { EMPTY_KEYSPACES, NO_CHANGES } from './empty-keyspaces.ts';
-import { EMPTY_RESTORE } from './empty-restore.ts';
 import { MemoryClusterSnapshots } from './memory-cluster-snapshots.ts';
 import { MemoryPolicy } from './memory-policy.ts';
-import { MemoryAdmin, MemoryKv } from './memory-services.ts';
+import { addMemoryServices, MemoryAdmin, MemoryKv, memoryApis } from './memory-services.ts';
 import { openAccess } from './open-access.ts';
 
 export interface MemoryNode {
@@ -78,16 +77,14 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     clock: changes.httpClock ?? clock,
     observer: { ...NOOP_OBSERVER, metrics },
   });
-  const requests = new RequestMetrics(metrics);
+  const requests = new RequestMetrics(metrics, OPERATIONS);
+  const context = { access, admission, requests, clock, observer: NOOP_OBSERVER, limits };
   const services = {
     kv: before(kv),
     admin,
-    access,
-    admission,
-    requests,
-    clock,
-    observer: NOOP_OBSERVER,
-    limits,
+    policyAdmin: changes.policy ?? new MemoryPolicy(),
+    etcd: { keyspaces: changes.keyspaces ?? EMPTY_KEYSPACES, changes: NO_CHANGES },
+    snapshots: changes.snapshots ?? new MemoryClusterSnapshots(),
   };
   const closers: (() => Promise<void>)[] = [];
   const wire = new TcpWire({
@@ -95,39 +92,27 @@ export async function startMemoryNode(changes: MemoryNodeOptions = {}): Promise<
     security: changes.tls,
     anonymous: access.isEnabled ? new AnonymousConnections(anonymousLimits) : undefined,
     addServices: (server) => {
-      const handle = addKvService(server, services);
+      const handle = addMemoryServices(server, context, services);
       closers.push(() => handle.close());
     },
   });
   const streams = {
     clusterId: 'c-1',
     instanceId: async () => 'instance',
-    clock,
-    observer: NOOP_OBSERVER,
-    limits,
-    admission,
-    requests,
     kv: services.kv,
-    access,
     // One shard with an unknown leader.
     places: { places: async () => [{ start: EMPTY, end: EMPTY, address: '' }] },
   };
   const peerAddress = await wire.listen('127.0.0.1:0', {
     onExchange: onPeerStream,
     onSnapshot: onPeerStream,
-    onOperations: clientStreams(streams),
+    onOperations: clientStreams(streams, context),
   });
-  const http = await startHttpServer({
-    ...services,
+  const httpContext = { ...context, clock: changes.httpClock ?? clock };
+  const http = await startHttpServer(httpContext, {
     host: '127.0.0.1',
     port: 0,
-    clock: changes.httpClock ?? clock,
-    policyAdmin: changes.policy ?? new MemoryPolicy(),
-    metricsText: async () => ({ contentType: 'text/plain', body: 'up 1\n' }),
-    restore: EMPTY_RESTORE,
-    keyspaces: changes.keyspaces ?? EMPTY_KEYSPACES,
-    keyspaceChanges: NO_CHANGES,
-    snapshots: changes.snapshots ?? new MemoryClusterSnapshots(),
+    routes: routeTable(memoryApis(httpContext, services)),
     detect: changes.tls?.detectOnClientPort,
     acceptHttp2: (connection, protocol) => wire.accept(connection, protocol),
   });

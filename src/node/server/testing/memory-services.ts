@@ -20,6 +20,7 @@ import type {
 import { formatLeaseId, isSameLease, type LeaseId } from '../../../lib/api/kv/lease-id.ts';
 import type { Commit, ReadRequest, ReadResult } from '../../../lib/api/kv/reads.ts';
 import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
+import type { GrpcServer } from '../../../lib/grpc-server/server.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import {
   compareBytes,
@@ -33,6 +34,17 @@ import { type Clock, SystemClock, type Timer } from '../../../lib/kernel/clock.t
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../lib/kernel/observer.ts';
 import type {
+  AdminService,
+  ClusterStats,
+  ClusterView,
+  EventsView,
+  MemberChange,
+  NodeStats,
+  SafetyView,
+  ShardQuery,
+  ShardView,
+} from '../../features/admin/admin-service.ts';
+import type {
   DeleteRequest,
   GrantRequest,
   KvContext,
@@ -43,24 +55,19 @@ import type {
   ListLeasesRequest,
   PutRequest,
 } from '../../features/kv/kv-service.ts';
+import { OPERATIONS } from '../../features/kv/server/operations.ts';
 import { type Evaluated, evaluateUpdate } from '../../features/kv/state/updates/updates.ts';
 import { type EventQuery, selectEvents } from '../../prophet/events/event-log.ts';
-import type {
-  AdminService,
-  ClusterStats,
-  ClusterView,
-  EventsView,
-  Health,
-  MemberChange,
-  NodeStats,
-  SafetyView,
-  ShardQuery,
-  ShardView,
-} from '../admin/admin-service.ts';
+import { featureApis, type Services } from '../../wiring/feature-apis.ts';
+import { Admission } from '../admission.ts';
+import type { FeatureApi, ServerContext } from '../feature-api.ts';
+import { addPublicServices, type PublicServices } from '../grpc/public-services.ts';
 import { type HttpServer, type HttpServerOptions, startHttpServer } from '../http/http-server.ts';
 import { DEFAULT_SERVER_LIMITS } from '../limits.ts';
+import { RequestMetrics } from '../request-metrics.ts';
+import type { Health } from '../routes/probes.ts';
 import type { Route } from '../routes/route.ts';
-import { allRoutes } from '../routes/route-table.ts';
+import { routeTable } from '../routes/route-table.ts';
 import { CLUSTER, EVENTS, SHARD, STORE } from './cluster-views.ts';
 import { EMPTY_KEYSPACES, NO_CHANGES } from './empty-keyspaces.ts';
 import { EMPTY_RESTORE } from './empty-restore.ts';
@@ -481,28 +488,62 @@ export interface TestServer {
   fetch(path: string, init?: RequestInit): Promise<Response>;
 }
 
-/** A real server on a free port, closed after the test. */
-export async function startTestServer(
-  changes: Partial<HttpServerOptions> = {},
-): Promise<TestServer> {
-  const clock = changes.clock ?? new SystemClock();
-  const kv = new MemoryKv(clock);
+export interface TestServerOptions
+  extends Partial<ServerContext>,
+    Partial<Omit<Services, 'server'>>,
+    Partial<Omit<HttpServerOptions, 'routes'>> {
+  readonly consoleDirectory?: URL;
+  /** Served like those of the etcd API. */
+  readonly extraRoutes?: readonly Route[];
+}
+
+/** The context of a node without `--auth`. */
+export function testContext(changes: Partial<ServerContext> = {}): ServerContext {
+  const { clock = new SystemClock(), observer = NOOP_OBSERVER } = changes;
+  const { limits = DEFAULT_SERVER_LIMITS, access = openAccess() } = changes;
+  const admission = changes.admission ?? new Admission(limits, { clock, observer });
+  const requests = changes.requests ?? new RequestMetrics(observer.metrics, OPERATIONS);
+  return { clock, observer, limits, access, admission, requests };
+}
+
+/** The product's APIs, on services in memory. */
+export function memoryApis(server: ServerContext, changes: Partial<Services> = {}): FeatureApi[] {
+  const services = {
+    kv: new MemoryKv(server.clock),
+    admin: new MemoryAdmin(),
+    policyAdmin: new MemoryPolicy(server.clock),
+    restore: EMPTY_RESTORE,
+    snapshots: new MemoryClusterSnapshots(),
+    etcd: { keyspaces: EMPTY_KEYSPACES, changes: NO_CHANGES },
+    ...changes,
+    server,
+  };
+  const metrics = { contentType: 'text/plain; version=0.0.4', body: 'up 1\n' };
+  return featureApis(services, { metricsText: async () => metrics });
+}
+
+export function addMemoryServices(
+  server: GrpcServer,
+  context = testContext(),
+  changes: Partial<Services> = {},
+): PublicServices {
+  const { admin = new MemoryAdmin() } = changes;
+  const apis = memoryApis(context, changes);
+  return addPublicServices(server, context, { apis, isReady: () => admin.health().isReady });
+}
+
+/** A real server on a free port, closed after the test. It speaks only HTTP/1. */
+export async function startTestServer(changes: TestServerOptions = {}): Promise<TestServer> {
+  const context = testContext(changes);
+  const kv = new MemoryKv(context.clock);
   const admin = new MemoryAdmin();
-  const server = await startHttpServer({
+  const foreign = { isForeign: true, routes: changes.extraRoutes ?? [] } as const;
+  const apis = [...memoryApis(context, { kv, admin, ...changes }), foreign];
+  const server = await startHttpServer(context, {
     host: '127.0.0.1',
     port: 0,
-    kv,
-    admin,
-    restore: EMPTY_RESTORE,
-    keyspaces: EMPTY_KEYSPACES,
-    keyspaceChanges: NO_CHANGES,
-    snapshots: new MemoryClusterSnapshots(),
-    access: openAccess(),
-    policyAdmin: new MemoryPolicy(clock),
-    clock,
-    observer: NOOP_OBSERVER,
-    limits: DEFAULT_SERVER_LIMITS,
-    metricsText: async () => ({ contentType: 'text/plain; version=0.0.4', body: 'up 1\n' }),
+    routes: routeTable(apis, changes.consoleDirectory),
+    acceptHttp2: (connection) => connection.destroy(),
     ...changes,
   });
   after(() => server.close());
@@ -512,17 +553,5 @@ export async function startTestServer(
 
 /** The route table of the test server. */
 export function routesOfServer(): readonly Route[] {
-  return allRoutes({
-    kv: new MemoryKv(new SystemClock()),
-    restore: EMPTY_RESTORE,
-    keyspaces: EMPTY_KEYSPACES,
-    keyspaceChanges: NO_CHANGES,
-    snapshots: new MemoryClusterSnapshots(),
-    admin: new MemoryAdmin(),
-    policyAdmin: new MemoryPolicy(),
-    limits: DEFAULT_SERVER_LIMITS,
-    clock: new SystemClock(),
-    observer: NOOP_OBSERVER,
-    metricsText: async () => ({ contentType: 'text/plain', body: '' }),
-  });
+  return routeTable(memoryApis(testContext()));
 }

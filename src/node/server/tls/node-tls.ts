@@ -28,7 +28,7 @@ import {
   startsWithTls,
 } from '../../../lib/wire/tcp/first-bytes.ts';
 import type { PeerSecurity } from '../../core/transport/peer-security.ts';
-import type { TlsHealth } from '../admin/admin-service.ts';
+import type { TlsHealth } from '../routes/probes.ts';
 import { checkClientCertificate } from './client-certificate.ts';
 import { PeerConnections } from './peer-connections.ts';
 import { rejectPlaintext } from './plaintext-rejection.ts';

@@ -3,11 +3,11 @@
 import { ERROR_CODES } from '../../../lib/kernel/errors.ts';
 import { allOf, type MetricTable } from '../../../lib/telemetry/metric-table.ts';
 import type { RejectionReason } from '../../server/admission.ts';
-import { KV_OPERATIONS } from '../../server/operations.ts';
 import {
   ORDINARY_CODES,
   PROTOCOLS,
   REQUEST_SECONDS,
+  TIMED_OPERATIONS,
   UNTIMED_OPERATIONS,
 } from '../../server/request-metrics.ts';
 import { SECONDS } from './buckets.ts';
@@ -20,20 +20,20 @@ export const REQUEST_METRICS: MetricTable = {
     help: `Requests of the key-value API and the etcd API, counted once on the node that the client called. Every code is a server failure except ${ORDINARY_CODES.join(', ')}.`,
     labels: {
       protocol: PROTOCOLS,
-      operation: [...KV_OPERATIONS, ...UNTIMED_OPERATIONS, 'unknown'],
+      operation: [...TIMED_OPERATIONS, ...UNTIMED_OPERATIONS, 'unknown'],
       code: ['OK', ...ERROR_CODES],
     },
   },
   matrixkv_request_seconds: {
     type: 'histogram',
     help: 'Time from the complete request to its result, including forwarding. Requests that are rejected on arrival are not timed.',
-    labels: { protocol: PROTOCOLS, operation: KV_OPERATIONS },
+    labels: { protocol: PROTOCOLS, operation: TIMED_OPERATIONS },
     buckets: REQUEST_SECONDS,
   },
   matrixkv_request_bytes_total: {
     type: 'counter',
     help: 'Approximate payload of key-value requests and their responses, without headers and framing. JSON responses count characters.',
-    labels: { protocol: PROTOCOLS, operation: KV_OPERATIONS, direction: ['received', 'sent'] },
+    labels: { protocol: PROTOCOLS, operation: TIMED_OPERATIONS, direction: ['received', 'sent'] },
   },
   matrixkv_http_requests_total: {
     type: 'counter',

@@ -1,12 +1,12 @@
 // Validates the arguments of restore calls before any shard sees them.
 
 import { describeKey } from '../../../../lib/api/kv/batches.ts';
+import { checkKey } from '../../../../lib/api/kv/key-checks.ts';
 import { type Entry, readEntry } from '../../../../lib/backup/api/entries.ts';
 import { LOAD_BYTES_MAX, SPLIT_KEYS_MAX } from '../../../../lib/backup/api/restore-service.ts';
 import { ByteReader, DecodeError } from '../../../../lib/kernel/byte-codec.ts';
 import { compareBytes, EMPTY } from '../../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
-import { checkKey } from '../../../server/limits.ts';
 import { decodeLoad } from '../../kv/state/restore/loaded-entries.ts';
 
 /** Leaves each shard 2^44 versions below the largest safe integer. */

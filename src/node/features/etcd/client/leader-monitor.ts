@@ -7,7 +7,7 @@ import {
   requestLimitsOf,
 } from '../../../../lib/api/keyspace/request-limits.ts';
 import { forgetOldest } from '../../../../lib/collections/forget-oldest.ts';
-import { type Clock, STALL_MS } from '../../../../lib/kernel/clock.ts';
+import { type Clock, STALL_MS, waitAtMost } from '../../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID, type ReplicaId } from '../../../../lib/kernel/ids.ts';
 import { SharedRuns } from '../../../../lib/kernel/shared-runs.ts';
@@ -16,7 +16,6 @@ import { replicaById } from '../../../core/shard/model/shard-meta.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
 import type { Replica } from '../../../core/shard/replica.ts';
 import type { Store } from '../../../core/store/store.ts';
-import { waitAtMost } from '../../../server/failure.ts';
 import type { CatalogLink } from '../catalog/catalog-link.ts';
 import { EtcdError } from '../etcd-error.ts';
 import type { KeyspaceAddresses } from '../keyspace-addresses.ts';

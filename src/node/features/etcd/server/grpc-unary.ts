@@ -1,8 +1,8 @@
 // Turns an authorized gRPC call of a `read` or `write` method into a `UnaryCall`.
 
 import type { Credential } from '../../../../lib/auth/credential.ts';
+import { DISCONNECTED } from '../../../server/failure.ts';
 import type { RunningCall, UnaryCall } from '../../../server/grpc/unary-call.ts';
-import { DISCONNECTED } from '../../../server/watch-poller.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { LargeResponse } from '../large-response.ts';
 import type { AdmittedEtcdCall } from './grpc-call.ts';

@@ -1,7 +1,6 @@
 // etcd's JSON gateway, as routes of the HTTP server: the methods below `/v3`.
 
 import { DEFAULT_REQUEST_LIMITS } from '../../../../lib/api/keyspace/request-limits.ts';
-import { must } from '../../../../lib/kernel/assert.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
@@ -104,8 +103,7 @@ async function serve(
   const { clock, observer, opener, etcdMethod } = options;
   const { method, lookUpRequestBytes } = etcdMethod;
   const startedAt = clock.now();
-  const credential = must(context.credential, 'A request has no credential');
-  const signal = must(context.signal, 'A request has no signal');
+  const { credential, signal } = context;
   const caller = { socket, headers, credential };
   const call = {
     ...(etcdMethod.isPublic ? opener.openLogin(caller) : opener.open(caller)),

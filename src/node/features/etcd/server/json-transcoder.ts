@@ -20,7 +20,7 @@ import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { TxnResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
 import { EncodedList } from '../../../../lib/wire/protobuf/encoded-list.ts';
 import { fileDescriptorsOf, type Method } from '../../../../lib/wire/protobuf/service.ts';
-import { abortReason } from '../../../server/watch-poller.ts';
+import { abortReason } from '../../../server/failure.ts';
 import { ETCD_SERVICES } from '../api/methods.ts';
 import { type Items, PagedList } from '../large-response.ts';
 import { JSON_DEPTH_MAX } from './json-requests.ts';

@@ -1,10 +1,8 @@
 // The routes that etcd serves to monitors: `/version`, `/health` and `/metrics`.
 
-import { must } from '../../../../lib/kernel/assert.ts';
 import { hasCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { NO_ID } from '../../../../lib/kernel/ids.ts';
-import type { AdminService } from '../../../server/admin/admin-service.ts';
-import type { HealthOptions } from '../../../server/routes/health-routes.ts';
+import type { Health, MetricsText } from '../../../server/routes/probes.ts';
 import {
   jsonResponse,
   PROBE,
@@ -21,8 +19,9 @@ import { EtcdError } from '../etcd-error.ts';
 import { etcdMetricsOf } from './etcd-metrics.ts';
 import type { CallOpener, OpenedCall } from './open-call.ts';
 
-export interface ProbeOptions extends Pick<HealthOptions, 'metricsText'> {
-  readonly admin: Pick<AdminService, 'health'>;
+export interface ProbeOptions {
+  readonly health: () => Health;
+  readonly metricsText: () => Promise<MetricsText>;
   readonly opener: CallOpener;
   readonly leaders: LeaderMonitor;
   readonly auth: AuthCopies;
@@ -74,7 +73,7 @@ async function problemOf(request: RouteRequest, options: ProbeOptions): Promise<
     if (needsSpace && isFull) return 'ALARM NOSPACE';
     if (needsLeader && !hasLeader) return NO_LEADER;
   }
-  const { isLive, isReady } = options.admin.health();
+  const { isLive, isReady } = options.health();
   return (needsLeader ? isReady : isLive) ? '' : 'The node is not ready: see /readyz';
 }
 
@@ -83,10 +82,9 @@ async function problemOf(request: RouteRequest, options: ProbeOptions): Promise<
  * the name, so one without a permission must neither learn about a tenant nor cause a request.
  */
 async function healthOf(
-  { socket, headers, context }: RouteRequest,
+  { socket, headers, context: { credential } }: RouteRequest,
   { opener, leaders, hosts }: ProbeOptions,
 ): Promise<{ readonly isFull: boolean; readonly hasLeader: boolean }> {
-  const credential = must(context.credential, 'A request has no credential');
   const call = opener.open({ socket, headers, credential });
   const { keyspace } = call;
   if (credential.allows('monitor') || credential.mayUseKeyspace(keyspace))
@@ -99,10 +97,9 @@ async function healthOf(
 
 /** Neither a tenant nor a bound port gets the node's metrics, which describe all keyspaces. */
 async function metrics(
-  { socket, headers, context }: RouteRequest,
+  { socket, headers, context: { credential } }: RouteRequest,
   { opener, leaders, auth, hosts, metricsText }: ProbeOptions,
 ): Promise<RouteResponse> {
-  const credential = must(context.credential, 'A request has no credential');
   const isForEtcd = opener.isForEtcd(socket, headers);
   const call = isForEtcd ? opener.open({ socket, headers, credential }) : undefined;
   const keyspace = call?.keyspace;

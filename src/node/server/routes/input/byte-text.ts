@@ -1,6 +1,7 @@
 // Decodes the bytes in a request, which are encoded as in `lib/wire/byte-json.ts`.
 
-import { utf8 } from '../../../../lib/kernel/bytes.ts';
+import { checkBound } from '../../../../lib/api/kv/key-checks.ts';
+import { EMPTY, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { invalid } from '../../../../lib/kernel/errors.ts';
 import type { JsonObject } from '../../../../lib/kernel/json-reader.ts';
 import type { Encoding } from '../../../../lib/wire/byte-json.ts';
@@ -31,6 +32,12 @@ export function encodingField(object: JsonObject): Encoding {
 
 export function encodingIn(query: Query): Encoding {
   return checkedEncoding(query.text('encoding') ?? 'text', 'Parameter encoding');
+}
+
+export function boundOf(query: Query, name: string): Uint8Array {
+  const bound = query.bytes(name) ?? EMPTY;
+  checkBound(bound);
+  return bound;
 }
 
 function checkedEncoding(encoding: string, what: string): Encoding {
