@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { ShardMeta } from '../../../src/node/core/shard/model/shard-meta.ts';
 import type { ShardKind } from '../../../src/node/core/shard/model/state-machine.ts';
 import { Store, type StoreOptions } from '../../../src/node/core/store/store.ts';
-import { KvLeader } from '../../../src/node/features/kv/kv-leader.ts';
+import { KvLeader } from '../../../src/node/features/kv/leader/kv-leader.ts';
 import { shardKinds } from '../../../src/node/wiring/shard-kinds.ts';
 
 export type KvStoreOptions = Omit<StoreOptions, 'kindOf' | 'runsProphet'> & {

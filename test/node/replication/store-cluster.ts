@@ -16,7 +16,7 @@ import { MemoryEngine, MemoryState } from '../../../src/node/core/storage/testin
 import type { LocalShard } from '../../../src/node/core/store/local-store.ts';
 import type { Store } from '../../../src/node/core/store/store.ts';
 import type { Envelope } from '../../../src/node/core/transport/transport.ts';
-import type { KvLeader } from '../../../src/node/features/kv/kv-leader.ts';
+import type { KvLeader } from '../../../src/node/features/kv/leader/kv-leader.ts';
 import type { WriteCommand } from '../../../src/node/features/kv/state/commands.ts';
 import { stateRangesOf } from '../../../src/node/wiring/shard-kinds.ts';
 import { Scheduler } from '../../sim/world/scheduler.ts';

@@ -17,7 +17,7 @@ import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import type { EventQuery } from '../../prophet/events/event-log.ts';
 import type { MemberHealth, Route } from '../../prophet/protocol.ts';
 import type { Health } from '../../server/routes/probes.ts';
-import type { KvRouter } from '../kv/kv-router.ts';
+import type { KvRouter } from '../kv/client/kv-router.ts';
 import type { SplitOutcome } from '../kv/resizing/split-operation.ts';
 import type {
   AdminService,

@@ -4,7 +4,7 @@ import type { ClusterSnapshotService } from '../../../lib/backup/api/snapshot-se
 import type { Router } from '../../core/routing/router.ts';
 import type { Store } from '../../core/store/store.ts';
 import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
-import type { KvLeader } from '../kv/kv-leader.ts';
+import type { KvLeader } from '../kv/leader/kv-leader.ts';
 import {
   RestoreCoordinator,
   type RestoreCoordinatorOptions,

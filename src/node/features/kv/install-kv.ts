@@ -2,10 +2,10 @@
 // the job that merges shards.
 
 import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
+import { KvRouter, type KvRouterOptions } from './client/kv-router.ts';
 import { READ_LEASES } from './inspection/read-leases.ts';
 import { KEY_OPERATIONS } from './keys/key-operations.ts';
-import { KvLeader, type KvLeaderOptions } from './kv-leader.ts';
-import { KvRouter, type KvRouterOptions } from './kv-router.ts';
+import { KvLeader, type KvLeaderOptions } from './leader/kv-leader.ts';
 import { type PinCallOptions, pinCaller } from './reads/pin-calls.ts';
 import { READ_OPERATIONS } from './reads/read-operations.ts';
 import { Merger, type MergerOptions } from './resizing/merger.ts';

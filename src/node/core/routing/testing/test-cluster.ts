@@ -33,6 +33,7 @@ import {
   ExchangeResponse,
 } from '../../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import { fromErrorMessage } from '../../../../lib/wire/protobuf/error-codec.ts';
+import { KvRouter } from '../../../features/kv/client/kv-router.ts';
 import { KEY_OPERATIONS } from '../../../features/kv/keys/key-operations.ts';
 import {
   type DirectedRange,
@@ -42,7 +43,6 @@ import {
 } from '../../../features/kv/keys/range-requests.ts';
 import type { ShardCount, ShardGet, ShardScan } from '../../../features/kv/keys/read-requests.ts';
 import type { ShardWrite } from '../../../features/kv/keys/write-requests.ts';
-import { KvRouter } from '../../../features/kv/kv-router.ts';
 import type { BatchCommand, WriteCommand } from '../../../features/kv/state/commands.ts';
 import type { CommandResult } from '../../../features/kv/state/results.ts';
 import { entriesOf, type ShardCommand } from '../../../features/kv/state/shard-command.ts';

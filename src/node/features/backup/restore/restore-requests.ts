@@ -9,8 +9,8 @@ import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { nativeEnd } from '../../../../lib/kernel/native-range.ts';
 import { SPLIT_PARTS_MAX } from '../../../core/shard/split.ts';
 import { pointRange, type ShardAddress } from '../../../core/store/shard-access.ts';
-import type { KvLeader } from '../../kv/kv-leader.ts';
 import { type KvReplica, withTime } from '../../kv/kv-shards.ts';
+import type { KvLeader } from '../../kv/leader/kv-leader.ts';
 import { entriesBefore } from '../../kv/state/restore/loaded-entries.ts';
 import {
   encodeRestoreCommand,

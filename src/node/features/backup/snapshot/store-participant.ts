@@ -15,8 +15,8 @@ import { generateBytes, type Random } from '../../../../lib/kernel/random.ts';
 import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
 import type { ShardService } from '../../../core/store/shard-service.ts';
 import type { StoreContext } from '../../../core/store/store-context.ts';
-import type { KvLeader } from '../../kv/kv-leader.ts';
 import type { KvReplica } from '../../kv/kv-shards.ts';
+import type { KvLeader } from '../../kv/leader/kv-leader.ts';
 import { ClusterSnapshots } from './cluster-snapshots.ts';
 import { PageReader } from './page-reader.ts';
 import {

@@ -4,7 +4,7 @@ import type { CountResult, ScanRequest, ScanResult } from '../../../../lib/api/k
 import { EMPTY, type KeyRange, utf8 } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import { TestCluster } from '../../../core/routing/testing/test-cluster.ts';
-import type { KvRouter } from '../kv-router.ts';
+import type { KvRouter } from '../client/kv-router.ts';
 import type { RangeRequests } from './range-requests.ts';
 
 const KEYS = Array.from({ length: 26 }, (_, index) => String.fromCharCode(97 + index));

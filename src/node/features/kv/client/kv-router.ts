@@ -1,7 +1,7 @@
 // Implements `KvService` on the node that a client has called, by sending operations to leaders.
 
-import { bytesOf, isUpdate, onlyResult, sessionWeightOf } from '../../../lib/api/kv/batches.ts';
-import { checkIncrements } from '../../../lib/api/kv/counters.ts';
+import { bytesOf, isUpdate, onlyResult, sessionWeightOf } from '../../../../lib/api/kv/batches.ts';
+import { checkIncrements } from '../../../../lib/api/kv/counters.ts';
 import type {
   BatchEntry,
   BatchResult,
@@ -10,25 +10,24 @@ import type {
   ScanRequest,
   ScanResult,
   WriteResult,
-} from '../../../lib/api/kv/kv-types.ts';
-import type { LeaseId } from '../../../lib/api/kv/lease-id.ts';
-import type { Commit, ReadRequest, ReadResult } from '../../../lib/api/kv/reads.ts';
-import type { WatchRequest, WatchResult } from '../../../lib/api/kv/watch-types.ts';
-import { isEmptyRange, type KeyRange } from '../../../lib/kernel/bytes.ts';
-import type { Clock } from '../../../lib/kernel/clock.ts';
-import { NATIVE_END, nativeRange } from '../../../lib/kernel/native-range.ts';
-import type { Observer } from '../../../lib/kernel/observer.ts';
-import type { Place } from '../../../lib/kernel/place.ts';
-import type { Random } from '../../../lib/kernel/random.ts';
-import type { SessionStamp } from '../../../lib/kernel/write-session.ts';
-import { type CallContext, withinBudget } from '../../core/routing/call-context.ts';
-import type { PlaceService, Router } from '../../core/routing/router.ts';
-import type { ShardMeta } from '../../core/shard/model/shard-meta.ts';
-import { Leases } from './expiry/leases.ts';
-import { LeaseInspector } from './inspection/lease-inspector.ts';
-import { checkKeptKeys, requireKeptKey } from './keys/kept-lifetimes.ts';
-import { DELETE, DELETE_RANGE, GET, PUT } from './keys/key-operations.ts';
-import { type RangeLimits, RangeRequests } from './keys/range-requests.ts';
+} from '../../../../lib/api/kv/kv-types.ts';
+import type { LeaseId } from '../../../../lib/api/kv/lease-id.ts';
+import type { Commit, ReadRequest, ReadResult } from '../../../../lib/api/kv/reads.ts';
+import type { WatchRequest, WatchResult } from '../../../../lib/api/kv/watch-types.ts';
+import { isEmptyRange, type KeyRange } from '../../../../lib/kernel/bytes.ts';
+import type { Clock } from '../../../../lib/kernel/clock.ts';
+import { NATIVE_END, nativeRange } from '../../../../lib/kernel/native-range.ts';
+import type { Observer } from '../../../../lib/kernel/observer.ts';
+import type { Place } from '../../../../lib/kernel/place.ts';
+import type { Random } from '../../../../lib/kernel/random.ts';
+import type { SessionStamp } from '../../../../lib/kernel/write-session.ts';
+import { type CallContext, withinBudget } from '../../../core/routing/call-context.ts';
+import type { PlaceService, Router } from '../../../core/routing/router.ts';
+import type { ShardMeta } from '../../../core/shard/model/shard-meta.ts';
+import { Leases } from '../expiry/leases.ts';
+import { LeaseInspector } from '../inspection/lease-inspector.ts';
+import { DELETE, DELETE_RANGE, GET, PUT } from '../keys/key-operations.ts';
+import { type RangeLimits, RangeRequests } from '../keys/range-requests.ts';
 import type {
   DeleteRequest,
   GrantRequest,
@@ -39,18 +38,19 @@ import type {
   LeasePage,
   ListLeasesRequest,
   PutRequest,
-} from './kv-service.ts';
-import { ConsistentReads } from './reads/consistent-reads.ts';
-import type { CallPins } from './reads/pin-calls.ts';
-import { ReadSnapshots } from './reads/read-snapshots.ts';
-import { SPLIT, type SplitOutcome } from './resizing/split-operation.ts';
-import { type BatchCall, BatchCoordinator } from './transactions/batch-coordinator.ts';
-import { LockResolver } from './transactions/lock-resolver.ts';
-import { PrepareSession } from './transactions/prepare-session.ts';
-import { PriorityClock } from './transactions/priority-clock.ts';
-import { TRANSACT, type Unaddressed } from './transactions/transact-operation.ts';
-import type { TransactionContext } from './transactions/transaction-context.ts';
-import { Watches } from './watch/watches.ts';
+} from '../kv-service.ts';
+import { ConsistentReads } from '../reads/consistent-reads.ts';
+import type { CallPins } from '../reads/pin-calls.ts';
+import { ReadSnapshots } from '../reads/read-snapshots.ts';
+import { SPLIT, type SplitOutcome } from '../resizing/split-operation.ts';
+import { type BatchCall, BatchCoordinator } from '../transactions/batch-coordinator.ts';
+import { LockResolver } from '../transactions/lock-resolver.ts';
+import { PrepareSession } from '../transactions/prepare-session.ts';
+import { PriorityClock } from '../transactions/priority-clock.ts';
+import { TRANSACT, type Unaddressed } from '../transactions/transact-operation.ts';
+import type { TransactionContext } from '../transactions/transaction-context.ts';
+import { Watches } from '../watch/watches.ts';
+import { checkKeptKeys, requireKeptKey } from './kept-lifetimes.ts';
 
 export interface KvRouterOptions {
   readonly clock: Clock;

@@ -1,37 +1,37 @@
 // What a store does for the shards of keys that it leads: it executes their requests, and runs the
 // jobs that finish transactions, expire keys and leases, trim histories, split and recount.
 
-import type { Timer } from '../../../lib/kernel/clock.ts';
-import type { MatrixError } from '../../../lib/kernel/errors.ts';
-import type { ShardId } from '../../../lib/kernel/ids.ts';
-import { isReserved } from '../../../lib/kernel/native-range.ts';
-import type { Router } from '../../core/routing/router.ts';
-import type { ShardKind } from '../../core/shard/model/state-machine.ts';
-import type { WriteOperation } from '../../core/storage/engine.ts';
-import type { ShardService } from '../../core/store/shard-service.ts';
-import type { Store } from '../../core/store/store.ts';
-import { Expirer } from './expiry/expirer.ts';
-import { denyRevocation } from './expiry/revocation-check.ts';
-import { RangeDeletes } from './keys/range-deletes.ts';
-import { ReadRequests } from './keys/read-requests.ts';
-import { WriteAdmission } from './keys/write-admission.ts';
-import { WriteRequests } from './keys/write-requests.ts';
-import type { KvRouter } from './kv-router.ts';
-import { type KvReplica, KvShards } from './kv-shards.ts';
-import { LEADER_LIMITS, type LeaderLimits } from './leader-limits.ts';
-import { ChangeJournals } from './reads/change-journals.ts';
-import { Collector } from './reads/collector.ts';
-import { Holds } from './reads/holds.ts';
-import { Pins } from './reads/pins.ts';
-import { LocalMerges } from './resizing/local-merges.ts';
-import { Recounter } from './resizing/recounter.ts';
-import { Splitter } from './resizing/splitter.ts';
-import type { KvEvent, KvMachine } from './state/kv-machine.ts';
-import { LockAdmission } from './transactions/lock-admission.ts';
-import { LockWaits } from './transactions/lock-waits.ts';
-import { TransactionCleaner } from './transactions/transaction-cleaner.ts';
-import { HistoryKeeper } from './watch/history-keeper.ts';
-import { HistoryRequests } from './watch/history-requests.ts';
+import type { Timer } from '../../../../lib/kernel/clock.ts';
+import type { MatrixError } from '../../../../lib/kernel/errors.ts';
+import type { ShardId } from '../../../../lib/kernel/ids.ts';
+import { isReserved } from '../../../../lib/kernel/native-range.ts';
+import type { Router } from '../../../core/routing/router.ts';
+import type { ShardKind } from '../../../core/shard/model/state-machine.ts';
+import type { WriteOperation } from '../../../core/storage/engine.ts';
+import type { ShardService } from '../../../core/store/shard-service.ts';
+import type { Store } from '../../../core/store/store.ts';
+import type { KvRouter } from '../client/kv-router.ts';
+import { Expirer } from '../expiry/expirer.ts';
+import { denyRevocation } from '../expiry/revocation-check.ts';
+import { RangeDeletes } from '../keys/range-deletes.ts';
+import { ReadRequests } from '../keys/read-requests.ts';
+import { WriteAdmission } from '../keys/write-admission.ts';
+import { WriteRequests } from '../keys/write-requests.ts';
+import { type KvReplica, KvShards } from '../kv-shards.ts';
+import { LEADER_LIMITS, type LeaderLimits } from '../leader-limits.ts';
+import { ChangeJournals } from '../reads/change-journals.ts';
+import { Collector } from '../reads/collector.ts';
+import { Holds } from '../reads/holds.ts';
+import { Pins } from '../reads/pins.ts';
+import { LocalMerges } from '../resizing/local-merges.ts';
+import { Recounter } from '../resizing/recounter.ts';
+import { Splitter } from '../resizing/splitter.ts';
+import type { KvEvent, KvMachine } from '../state/kv-machine.ts';
+import { LockAdmission } from '../transactions/lock-admission.ts';
+import { LockWaits } from '../transactions/lock-waits.ts';
+import { TransactionCleaner } from '../transactions/transaction-cleaner.ts';
+import { HistoryKeeper } from '../watch/history-keeper.ts';
+import { HistoryRequests } from '../watch/history-requests.ts';
 
 export interface KvLeaderOptions {
   readonly store: Store;
