@@ -13,6 +13,7 @@ import { NO_ID, PROPHET_SHARD } from '../../lib/kernel/ids.ts';
 import { fork } from '../../lib/kernel/random.ts';
 import { PolicyCache } from '../access/policy-cache.ts';
 import { Protection } from '../access/protection.ts';
+import type { Cluster } from '../core/routing/cluster.ts';
 import { Router } from '../core/routing/router.ts';
 import type { RoutingLimits } from '../core/routing/routing-limits.ts';
 import type { KindOf } from '../core/shard/model/state-machine.ts';
@@ -26,7 +27,6 @@ import { OwnIdentity } from '../integrity/disk-identity/own-identity.ts';
 import { checkProphetMembers } from '../integrity/disk-identity/recovery-record.ts';
 import { AddressBook } from '../prophet/client/address-book.ts';
 import { AddressRefresh } from '../prophet/client/address-refresh.ts';
-import type { ProphetService } from '../prophet/client/prophet-calls.ts';
 import { createProphetClient } from '../prophet/client/prophet-client.ts';
 import { ReplicationWatch } from '../prophet/client/replication-watch.ts';
 import type { VersionReport } from '../prophet/members/local-member.ts';
@@ -53,15 +53,6 @@ interface Features extends Partial<Pick<DataRoleOptions, 'load' | 'onSplitAdvice
   readonly jobs?: readonly Job[];
   /** Closed before the core. */
   readonly parts?: readonly Pick<Job, 'close'>[];
-}
-
-/** Has no engine: features must read through the store, whose engine makes a read error fatal. */
-interface Cluster extends Omit<NodePorts, 'engine'> {
-  readonly nodeName: string;
-  readonly clusterId: string;
-  readonly addressBook: AddressBook;
-  readonly prophet: ProphetService;
-  readonly localStore: () => LocalStore | undefined;
 }
 
 /** Checks the identity of the data directory. Throws before any change. */
@@ -97,8 +88,7 @@ export class CoreNode {
   constructor(ports: NodePorts, config: NodeConfig, { ident, kindOf, routingLimits }: CoreOptions) {
     this.#ports = ports;
     this.#config = config;
-    const { engine, ...shared } = ports;
-    const { clock, transport } = ports;
+    const { clock, observer, engine, transport } = ports;
     const { name: nodeName, clusterId } = config;
     // Ids and secrets must never repeat, so their makers get `ports.random` instead of this fork.
     const random = fork(ports.random);
@@ -168,7 +158,17 @@ export class CoreNode {
       addressBook,
       ...(local && { local }),
     });
-    const cluster = { ...shared, nodeName, clusterId, addressBook, prophet, localStore };
+    const cluster = {
+      clock,
+      random: ports.random,
+      observer,
+      transport,
+      nodeName,
+      clusterId,
+      addressBook,
+      prophet,
+      localStore,
+    };
     this.cluster = cluster;
     this.#addresses = new AddressRefresh(cluster);
     this.data = new DataRole({

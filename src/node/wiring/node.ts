@@ -58,7 +58,7 @@ export class Node extends CoreNode {
 
     // Changes of the access policy.
     const { tlsMode = 'off' } = config;
-    const authReports = new AuthReports({ ...cluster, tlsMode, cache });
+    const authReports = new AuthReports({ ...cluster, tlsMode, tlsHealth: ports.tlsHealth, cache });
     const protection = new ProtectionChanges({
       ...cluster,
       protection: this.protection,
@@ -71,9 +71,6 @@ export class Node extends CoreNode {
     this.policyAdmin = policyAdmin;
 
     // The features.
-    const clusterVersion = (): number => this.identity.reportedVersion;
-    const committedVersion = async (deadline: number): Promise<number> =>
-      (await prophet.cluster({}, deadline)).clusterVersion;
     const load: StoreLoad = new StoreLoad({
       ...cluster,
       cpuTimes: ports.cpuTimes,
@@ -82,42 +79,48 @@ export class Node extends CoreNode {
       split: (shardId, keys, reason) => kv.leader.splitHot(shardId, keys, reason),
     });
     router.operations.listener = load.meter;
-    const kv = installKv({
-      ...cluster,
+    const awaitsRestore = config.awaitsRestore === true;
+    const kv = installKv(cluster, {
       store,
       router,
-      kind: kinds.kv,
-      capacityBytes: config.shardCapacityBytes,
-      mergeAfterMs: config.mergeAfterMs ?? 0,
-      mergedBytesMax: (config.shardCapacityBytes * (config.mergePercent ?? 0)) / 100,
-      rateOf: (shardId) => load.rateOf(shardId),
-      limits: config.replicaLimits,
-      awaitsRestore: config.awaitsRestore === true,
-      stale: this.data.staleReplicas,
-      isBackingUp: (): boolean => backup.participant.isActive,
-      isCrowded: () => storage.disk.level !== 'roomy',
-      onFatal: (error) => this.fatal(error),
+      leader: {
+        kind: kinds.kv,
+        capacityBytes: config.shardCapacityBytes,
+        limits: config.replicaLimits,
+        awaitsRestore,
+        isBackingUp: (): boolean => backup.participant.isActive,
+        isCrowded: () => storage.disk.level !== 'roomy',
+      },
+      merger: {
+        mergeAfterMs: config.mergeAfterMs ?? 0,
+        mergedBytesMax: (config.shardCapacityBytes * (config.mergePercent ?? 0)) / 100,
+        rateOf: (shardId) => load.rateOf(shardId),
+        stale: this.data.staleReplicas,
+        onFatal: (error) => this.fatal(error),
+      },
     });
-    const backup = installBackup({
-      ...cluster,
-      ...config,
-      config,
+    const backup = installBackup(cluster, {
       store,
       router,
-      policyAdmin,
       kv: kv.leader,
-      beforeFinish: (limit) => this.etcd.skipLostRevisions(limit),
+      restore: {
+        policyAdmin,
+        valueBytesMax: config.valueBytesMax,
+        awaitsRestore,
+        beforeFinish: (limit) => this.etcd.skipLostRevisions(limit),
+      },
     });
-    this.etcd = installEtcd({
-      ...cluster,
-      origin: (limit) => backup.restore.origin(limit),
+    this.etcd = installEtcd(cluster, {
       store,
       router,
       kind: kinds.keyspace,
       policyAdmin,
       policyCache: cache,
-      clusterVersion,
-      committedVersion,
+      versions: {
+        clusterVersion: () => this.identity.reportedVersion,
+        committedVersion: async (deadline) => (await prophet.cluster({}, deadline)).clusterVersion,
+      },
+      origin: (limit) => backup.restore.origin(limit),
       ownPorts: (config.etcdListen ?? []).map((one) => ({ keyspace: '', ...one })),
       createsDefault: config.createsDefaultKeyspace === true,
     });

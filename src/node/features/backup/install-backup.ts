@@ -1,9 +1,9 @@
 // Adds backups and restores to a node. `src/lib/backup` has the side that runs in `mkv`.
 
 import type { ClusterSnapshotService } from '../../../lib/backup/api/snapshot-service.ts';
+import type { Cluster } from '../../core/routing/cluster.ts';
 import type { Router } from '../../core/routing/router.ts';
 import type { Store } from '../../core/store/store.ts';
-import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import type { KvLeader } from '../kv/leader/kv-leader.ts';
 import {
   RestoreCoordinator,
@@ -11,19 +11,17 @@ import {
 } from './restore/restore-coordinator.ts';
 import { RESTORE } from './restore/restore-operation.ts';
 import { RestoreRequests } from './restore/restore-requests.ts';
-import {
-  ClusterSnapshotCoordinator,
-  type ClusterSnapshotCoordinatorOptions,
-} from './snapshot/snapshot-coordinator.ts';
+import { ClusterSnapshotCoordinator } from './snapshot/snapshot-coordinator.ts';
 import { StoreParticipant } from './snapshot/store-participant.ts';
 
-export interface BackupOptions
-  extends RestoreCoordinatorOptions,
-    Omit<ClusterSnapshotCoordinatorOptions, 'participant' | 'prophet'> {
+export interface BackupOptions {
   readonly store: Store;
   readonly router: Router;
-  readonly prophet: ProphetService;
   readonly kv: KvLeader;
+  readonly restore: Pick<
+    RestoreCoordinatorOptions,
+    'policyAdmin' | 'valueBytesMax' | 'awaitsRestore' | 'beforeFinish'
+  >;
 }
 
 export interface InstalledBackup {
@@ -32,15 +30,16 @@ export interface InstalledBackup {
   readonly restore: RestoreCoordinator;
 }
 
-export function installBackup(options: BackupOptions): InstalledBackup {
-  const { store, router, kv, random } = options;
+export function installBackup(cluster: Cluster, options: BackupOptions): InstalledBackup {
+  const { clock, random, observer, prophet } = cluster;
+  const { store, router, kv, restore } = options;
   const { shards, merges } = kv;
   const participant = new StoreParticipant({ ...store.context, shards, merges, random });
   store.addService(participant);
   router.operations.add(new RestoreRequests(kv), [RESTORE]);
   return {
     participant,
-    snapshots: new ClusterSnapshotCoordinator({ ...options, participant }),
-    restore: new RestoreCoordinator(options),
+    snapshots: new ClusterSnapshotCoordinator({ ...cluster, store, participant }),
+    restore: new RestoreCoordinator({ ...restore, clock, observer, prophet, router }),
   };
 }

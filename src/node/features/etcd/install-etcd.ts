@@ -5,13 +5,12 @@ import type { ChangeService } from '../../../lib/api/keyspace/change-service.ts'
 import type { KeyspaceService } from '../../../lib/api/keyspace/keyspace-service.ts';
 import type { PolicyService } from '../../../lib/auth/policy-service.ts';
 import type { WaitLimit } from '../../../lib/kernel/budget.ts';
-import type { Random } from '../../../lib/kernel/random.ts';
 import type { KeyspaceReport } from '../../../lib/wire/gen/matrixkv/v1/peer_pb.ts';
+import type { Cluster } from '../../core/routing/cluster.ts';
 import type { Router } from '../../core/routing/router.ts';
 import type { VersionGateOptions } from '../../core/routing/version-gate.ts';
 import type { ShardKind } from '../../core/shard/model/state-machine.ts';
 import type { Store } from '../../core/store/store.ts';
-import type { ProphetService } from '../../prophet/client/prophet-calls.ts';
 import { defaultCreator } from './api/default-keyspace.ts';
 import { etcdMethods } from './api/methods.ts';
 import { LeaderGuard } from './api/require-leader.ts';
@@ -23,7 +22,7 @@ import { EtcdPorts, type EtcdPortsOptions } from './client/etcd-ports.ts';
 import { HostNames } from './client/host-names.ts';
 import { KeyReads } from './client/key-reads.ts';
 import { KeyspaceAdmin } from './client/keyspace-admin.ts';
-import { KeyspaceChanges, type KeyspaceChangesOptions } from './client/keyspace-changes.ts';
+import { KeyspaceChanges } from './client/keyspace-changes.ts';
 import { KeyspaceRouter } from './client/keyspace-router.ts';
 import { KeyspaceShards } from './client/keyspace-shards.ts';
 import { LeaderMonitor } from './client/leader-monitor.ts';
@@ -42,14 +41,10 @@ import { countRequests } from './usage/count-requests.ts';
 import { UsageMeter } from './usage/usage-meter.ts';
 import { Feeds } from './watch/feeds.ts';
 
-export interface EtcdOptions
-  extends VersionGateOptions,
-    RevisionFloorOptions,
-    EtcdPortsOptions,
-    KeyspaceChangesOptions {
-  /** Real randomness, for ids. */
-  readonly random: Random;
-  readonly prophet: ProphetService;
+export interface EtcdOptions {
+  readonly versions: Omit<VersionGateOptions, 'clock'>;
+  readonly origin: RevisionFloorOptions['origin'];
+  readonly ownPorts: EtcdPortsOptions['ownPorts'];
   readonly policyAdmin: PolicyService;
   readonly policyCache: AuthCopiesOptions['policyCache'];
   readonly store: Store;
@@ -76,16 +71,18 @@ export interface InstalledEtcd {
   close(): void;
 }
 
-export function installEtcd(options: EtcdOptions): InstalledEtcd {
-  const { clock, store, kind } = options;
+export function installEtcd(cluster: Cluster, options: EtcdOptions): InstalledEtcd {
+  const { clock, random, clusterId, nodeName, addressBook } = cluster;
+  const { store, kind, versions, origin, ownPorts, policyAdmin, policyCache } = options;
+  const { clusterVersion } = versions;
+  const { operations } = options.router;
   const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
   const usage = new UsageMeter({ ...onStore, reachedLimits: (one) => reachedLimits(one, onStore) });
   const thread = new ThreadShare({ clock, usage });
   const bytesMax = cacheBytesOf(store.memory.allowanceBytes);
   const cache = new KeyValueCache({ ...store.context, bytesMax });
-  const { clusterVersion, random } = options;
   const addresses = new KeyspaceAddresses();
-  const catalog = new CatalogLink(options);
+  const catalog = new CatalogLink({ ...cluster, store, kind });
   const leader = new KeyspaceLeader({
     ...onStore,
     random,
@@ -100,19 +97,37 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   store.addService(usage);
   store.addService(catalog);
   store.addService(new VacantShards({ ...onStore, onRetired: () => void catalog.report() }));
-  options.router.operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
+  operations.add(leader, [KEYSPACE, KEYSPACE_READ]);
 
   // The member id is the store id. A node without a store still needs one that is not 0.
   const memberId = (): bigint => BigInt(store.storeId) || 1n << 62n;
   const localAuth = (name: string): AuthState | undefined =>
     leaders.openReplica(name)?.machine.auth;
-  const router = new KeyspaceRouter({ ...options, memberId, usage, addresses, localAuth });
+  const router = new KeyspaceRouter({
+    clock,
+    random,
+    router: options.router,
+    clusterVersion,
+    policyCache,
+    memberId,
+    usage,
+    addresses,
+    localAuth,
+  });
   const leaders = new LeaderMonitor({ clock, router, store, kind, memberId, addresses, catalog });
-  const ports = new EtcdPorts(options);
-  const shards = new KeyspaceShards({ ...options, router, catalog });
-  const keyspaces = new KeyspaceAdmin({ ...options, router, shards });
+  const ports = new EtcdPorts({ ...cluster, ownPorts });
+  const shards = new KeyspaceShards({ ...cluster, store, router, catalog });
+  const keyspaces = new KeyspaceAdmin({
+    ...versions,
+    clock,
+    random,
+    clusterId,
+    origin,
+    policyAdmin,
+    router,
+    shards,
+  });
   const feeds = new Feeds({ clock, router, leaders, usage });
-  const { operations } = options.router;
   const keys = new KeyReads({
     store,
     kind,
@@ -127,7 +142,10 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
   });
   const sentEvents = store.context.observer.metrics.series('matrixkv_watch_events_total');
   const methods = etcdMethods({
-    ...options,
+    clock,
+    random,
+    nodeName,
+    addressBook,
     router,
     keys,
     feeds,
@@ -153,7 +171,7 @@ export function installEtcd(options: EtcdOptions): InstalledEtcd {
       one.isPublic === true ? one : layers.reduce((inner, layer) => layer(inner), one),
     ),
     keyspaces,
-    changes: new KeyspaceChanges(router, options),
+    changes: new KeyspaceChanges(router, cluster),
     leaders,
     auth: router.auth,
     hosts,

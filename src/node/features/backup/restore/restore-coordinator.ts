@@ -34,7 +34,8 @@ export interface RestoreCoordinatorOptions {
   readonly prophet: Pick<ProphetService, 'routes'>;
   readonly router: Pick<Router, 'find' | 'attempts'>;
   readonly policyAdmin: Pick<PolicyService, 'change'>;
-  readonly config: { readonly valueBytesMax: number; readonly awaitsRestore?: boolean };
+  readonly valueBytesMax: number;
+  readonly awaitsRestore: boolean;
   /** Runs before the cluster opens to clients, and again if the restore is resumed. */
   readonly beforeFinish: (options: CallOptions) => Promise<void>;
 }
@@ -52,13 +53,13 @@ export class RestoreCoordinator implements RestoreService {
 
   async status(options: CallOptions): Promise<RestoreStatus> {
     const status = await this.#status(options);
-    return this.#options.config.awaitsRestore === true ? { ...status, awaited: true } : status;
+    return this.#options.awaitsRestore ? { ...status, awaited: true } : status;
   }
 
   /** Asks only the first shard, whose version is above the floor of a restore that has begun. */
   async origin(options: CallOptions): Promise<{ isRestored: boolean; lastVersion: number }> {
     const { state, lastVersion } = await this.#send(EMPTY, { call: INSPECT, options });
-    const isAwaited = this.#options.config.awaitsRestore === true && state.phase === 'unwritten';
+    const isAwaited = this.#options.awaitsRestore && state.phase === 'unwritten';
     return { isRestored: isAwaited || 'backupId' in state, lastVersion };
   }
 
@@ -93,7 +94,7 @@ export class RestoreCoordinator implements RestoreService {
 
   async load(backupId: string, entries: Uint8Array, options: CallOptions): Promise<void> {
     checkBackupId(backupId);
-    checkLoad(entries, this.#options.config.valueBytesMax);
+    checkLoad(entries, this.#options.valueBytesMax);
     for (let rest = entries; rest.length > 0;) {
       const key = firstKeyOf(rest);
       const route = await this.#options.router.find(key, options.deadline);

@@ -79,14 +79,16 @@ export class KvRouter implements KvService, PlaceService {
   readonly #transactions: TransactionContext;
 
   constructor(options: KvRouterOptions) {
-    const { clock, random, observer, router, clusterId } = options;
+    const { clock, random, observer, router, clusterId, callPins } = options;
     const priority = new PriorityClock(clock);
     const known = (key: Uint8Array): ShardMeta | undefined => router.known(key);
     this.priority = priority;
     this.#router = router;
-    this.#ranges = new RangeRequests(options);
-    this.#reads = new ConsistentReads({ ...options, priority, ranges: this.#ranges });
-    this.#snapshots = new ReadSnapshots({ ...options, reads: this.#reads, ranges: this.#ranges });
+    const ranges = new RangeRequests(options);
+    const reads = new ConsistentReads({ clock, random, observer, router, priority, ranges });
+    this.#ranges = ranges;
+    this.#reads = reads;
+    this.#snapshots = new ReadSnapshots({ clock, random, router, reads, ranges, callPins });
     this.#transactions = {
       clock,
       random,

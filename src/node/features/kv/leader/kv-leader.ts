@@ -1,6 +1,7 @@
 // What a store does for the shards of keys that it leads: it executes their requests, and runs the
 // jobs that finish transactions, expire keys and leases, trim histories, split and recount.
 
+import type { KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { Timer } from '../../../../lib/kernel/clock.ts';
 import type { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ShardId } from '../../../../lib/kernel/ids.ts';
@@ -40,7 +41,6 @@ export interface KvLeaderOptions {
   readonly capacityBytes: number;
   readonly limits?: Partial<LeaderLimits> | undefined;
   readonly awaitsRestore: boolean;
-  /** The highest version that this node has learned. */
   /** True while the store takes part in a cluster snapshot. */
   readonly isBackingUp: () => boolean;
   /** True unless the disk is `roomy`. */
@@ -71,63 +71,77 @@ export class KvLeader implements ShardService<KvMachine, KvEvent> {
   readonly #keeper: HistoryKeeper;
   readonly #recounter: Recounter;
 
-  constructor({ store, routing, ...options }: KvLeaderOptions) {
+  constructor(options: KvLeaderOptions) {
+    const { store, kind, routing, capacityBytes, awaitsRestore, isBackingUp, isCrowded } = options;
+    const { context } = store;
+    const { clock, observer, failed, flushed, storeId } = context;
     const limits = { ...store.limits, ...LEADER_LIMITS, ...options.limits };
-    const shards = new KvShards(options.kind, { ...options, ...store.context });
-    const context = { ...options, ...store.context, limits, shards };
-    this.kind = options.kind;
+    const shards = new KvShards(kind, { ...context, awaitsRestore });
+    this.kind = kind;
     this.limits = limits;
     this.shards = shards;
 
     // Transactions.
     const cleaner = new TransactionCleaner({
-      ...context,
+      clock,
+      observer,
+      failed,
+      shards,
       resolver: routing?.resolver,
       onStuck: (shardId) => this.#lockWaits.forget(shardId),
     });
     const priorityTime = (): number => routing?.priority.now() ?? 0;
-    const lockWaits = new LockWaits({ ...context, cleaner, priorityTime });
-    const lockAdmission = new LockAdmission({
-      ...context,
-      cleaner,
-      rangeOf: (key) => routing?.known(key),
-    });
+    const lockWaits = new LockWaits({ clock, observer, shards, cleaner, priorityTime });
+    const rangeOf = (key: Uint8Array): KeyRange | undefined => routing?.known(key);
+    const lockAdmission = new LockAdmission({ clock, shards, cleaner, rangeOf });
     this.#cleaner = cleaner;
     this.#lockWaits = lockWaits;
     this.#lockAdmission = lockAdmission;
 
     // Requests.
-    this.splitter = new Splitter(context);
+    this.splitter = new Splitter({ ...context, capacityBytes });
     this.admission = new WriteAdmission({ disk: store.admission, splitter: this.splitter });
-    this.reads = new ReadRequests({ ...context, lockWaits });
-    this.holds = new Holds({ ...context, priorityTime });
+    this.reads = new ReadRequests({ ...context, shards, lockWaits });
+    this.holds = new Holds({ clock, observer, priorityTime });
     this.writes = new WriteRequests({
       ...context,
+      limits,
+      shards,
       holds: this.holds,
       admission: this.admission,
       lockWaits,
       lockAdmission,
       denialOf: (replica, command) =>
-        shards.checked(replica.shardId, () => denyRevocation(replica, command, context.flushed)),
+        shards.checked(replica.shardId, () => denyRevocation(replica, command, flushed)),
     });
-    const requests = { ...context, lockWaits, reads: this.reads, writes: this.writes };
-    this.rangeDeletes = new RangeDeletes(requests);
+    const { reads, writes, holds } = this;
+    this.rangeDeletes = new RangeDeletes({ clock, shards, reads, writes });
 
     // Consistent reads.
-    this.#journals = new ChangeJournals(context.clock);
-    this.pins = new Pins(requests);
-    const { holds, pins } = this;
-    this.collector = new Collector({ ...requests, holds, pins, journals: this.#journals });
+    const journals = new ChangeJournals(clock);
+    const pins = new Pins({ ...context, reads });
+    this.#journals = journals;
+    this.pins = pins;
+    this.collector = new Collector({
+      clock,
+      storeId,
+      shards,
+      reads,
+      lockWaits,
+      journals,
+      holds,
+      pins,
+    });
 
     // Expiry, watches and merges.
-    this.#expirer = new Expirer({ ...requests, leases: routing?.leases });
-    this.#keeper = new HistoryKeeper({
-      ...requests,
-      hasWaitingReads: (shardId) => this.histories.hasWaitingReads(shardId),
-    });
-    this.histories = new HistoryRequests({ ...requests, keeper: this.#keeper });
-    this.#recounter = new Recounter(requests);
-    this.merges = new LocalMerges(requests);
+    const leases = routing?.leases;
+    this.#expirer = new Expirer({ ...context, limits, shards, writes, lockWaits, leases });
+    const hasWaitingReads = (shardId: ShardId): boolean => this.histories.hasWaitingReads(shardId);
+    const keeper = new HistoryKeeper({ ...context, limits, shards, writes, hasWaitingReads });
+    this.#keeper = keeper;
+    this.histories = new HistoryRequests({ clock, flushed, limits, shards, reads, writes, keeper });
+    this.#recounter = new Recounter({ ...context, shards, writes });
+    this.merges = new LocalMerges({ ...context, shards, writes, isBackingUp, isCrowded });
   }
 
   /** Starts a split by load, unless the shard is of another kind or closed for a restore. */
