@@ -8,7 +8,7 @@ import { adminApi } from '../features/admin/server/admin-api.ts';
 import type { ProcessReports } from '../features/admin/server/health-routes.ts';
 import { authApi } from '../features/auth/server/auth-api.ts';
 import { type BackupServices, backupApi } from '../features/backup/server/backup-api.ts';
-import { keyspaceApi } from '../features/etcd/server/etcd-api.ts';
+import { keyspaceApi } from '../features/etcd/server/keyspace-routes.ts';
 import type { KvService } from '../features/kv/kv-service.ts';
 import { kvApi } from '../features/kv/server/kv-api.ts';
 import type { FeatureApi, ServerContext } from '../server/feature-api.ts';

@@ -12,7 +12,7 @@ import { ServerReflection } from '../../../lib/wire/gen/grpc/reflection/v1/refle
 import { withPrefix } from '../../../lib/wire/grpc/call-messages.ts';
 import type { Service } from '../../../lib/wire/protobuf/service.ts';
 import type { FeatureApi, ServerContext } from '../feature-api.ts';
-import { authorizeCall } from './call-authorizer.ts';
+import { authorizeCall } from './admitted-call.ts';
 import { HealthService } from './health-service.ts';
 import type { Reflector } from './reflection.ts';
 import { readSmallRequests } from './small-requests.ts';

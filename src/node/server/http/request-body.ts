@@ -4,7 +4,6 @@
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { invalid, MatrixError } from '../../../lib/kernel/errors.ts';
 import type { Allocation } from '../admission.ts';
-import { Pieces } from '../pieces.ts';
 
 export interface BodyOptions {
   readonly request: IncomingMessage;
@@ -96,4 +95,46 @@ function awaitsContinue({ httpVersion, headers }: IncomingMessage): boolean {
 function tooLarge(bytesMax: number): MatrixError {
   const text = `Body is too large: this route allows at most ${bytesMax} bytes`;
   return new MatrixError('TOO_LARGE', text);
+}
+
+/** This many chunks of any size are kept without copying. Most bodies have one. */
+const PIECES_MIN = 16;
+/** Further chunks below this size are coalesced, because each costs more memory than it holds. */
+const PIECE_BYTES_MIN = 1024;
+const JOINED_BYTES = 16 * 1024;
+
+/** Keeps chunks in memory that is proportional to their bytes, and concatenates them at the end. */
+class Pieces {
+  readonly #pieces: Buffer[] = [];
+  #joined = Buffer.alloc(0);
+  #joinedLength = 0;
+  length = 0;
+
+  add(chunk: Buffer): void {
+    this.length += chunk.length;
+    if (this.#pieces.length < PIECES_MIN || chunk.length >= PIECE_BYTES_MIN) {
+      this.#closeJoined();
+      this.#pieces.push(chunk);
+      return;
+    }
+    if (this.#joinedLength + chunk.length > this.#joined.length) {
+      this.#closeJoined();
+      this.#joined = Buffer.allocUnsafe(JOINED_BYTES);
+    }
+    chunk.copy(this.#joined, this.#joinedLength);
+    this.#joinedLength += chunk.length;
+  }
+
+  /** Always copies, because a chunk is a view that retains the socket's whole read buffer. */
+  join(): Buffer {
+    this.#closeJoined();
+    return Buffer.concat(this.#pieces, this.length);
+  }
+
+  #closeJoined(): void {
+    if (this.#joinedLength === 0) return;
+    this.#pieces.push(this.#joined.subarray(0, this.#joinedLength));
+    this.#joined = this.#joined.subarray(this.#joinedLength);
+    this.#joinedLength = 0;
+  }
 }

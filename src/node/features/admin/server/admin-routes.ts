@@ -23,8 +23,13 @@ import {
   type RouteResponse,
 } from '../../../server/routes/route.ts';
 import type { AdminService, ShardView } from '../admin-service.ts';
-import { boundsToJson, startOfPage, tokenAfter } from './shard-bounds.ts';
-import { allShardsResponse, SHARDS_PER_PAGE_MAX } from './shard-list.ts';
+import {
+  allShardsResponse,
+  boundsToJson,
+  SHARDS_PER_PAGE_MAX,
+  startOfPage,
+  tokenAfter,
+} from './shard-list.ts';
 
 const BODY_BYTES_MAX = 4096;
 

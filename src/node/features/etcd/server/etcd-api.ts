@@ -1,17 +1,13 @@
-// What the feature offers to clients: etcd's own API, and the routes that administer keyspaces.
+// etcd's API over gRPC and HTTP. `keyspace-routes.ts` has the routes that administer keyspaces.
 
-import type { ChangeService } from '../../../../lib/api/keyspace/change-service.ts';
-import type { KeyspaceService } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import type { FeatureApi, ServerContext } from '../../../server/feature-api.ts';
 import { ETCD_SERVICES } from '../api/methods.ts';
 import type { AuthCopies } from '../client/auth-copies.ts';
 import type { HostNames } from '../client/host-names.ts';
 import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
-import { changeRoutes } from './change-routes.ts';
 import { addEtcdMethods } from './grpc-services.ts';
 import { gatewayRoutes } from './json-gateway.ts';
-import { keyspaceRoutes } from './keyspace-routes.ts';
 import { CallOpener } from './open-call.ts';
 import { type ProbeOptions, probeRoutes } from './probe-routes.ts';
 
@@ -45,8 +41,4 @@ export function etcdApi(
       addMethods: (grpc) => addEtcdMethods(grpc, { methods, opener }, server),
     },
   };
-}
-
-export function keyspaceApi(keyspaces: KeyspaceService, changes: ChangeService): FeatureApi {
-  return { routes: [...keyspaceRoutes(keyspaces), ...changeRoutes(changes)] };
 }

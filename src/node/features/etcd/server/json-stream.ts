@@ -11,9 +11,8 @@ import { Reservation } from '../../../server/budget/reservation.ts';
 import { toFailure } from '../../../server/failure.ts';
 import type { BodyStream } from '../../../server/routes/route.ts';
 import type { EtcdCall, ResponseSink } from '../etcd-call.ts';
-import { EtcdError, etcdError, toEtcdError } from '../etcd-error.ts';
+import { CODE, EtcdError, etcdError, toEtcdError } from '../etcd-error.ts';
 import type { LargeResponse } from '../large-response.ts';
-import { toJsonError } from './json-errors.ts';
 import type { DecodeOptions, JsonTranscoder } from './json-transcoder.ts';
 import { requestCodeOf, type StreamMeter } from './request-meters.ts';
 import { type Pieces, sendParts } from './response-parts.ts';
@@ -213,4 +212,29 @@ function jsonBytesOf(value: unknown): number {
     return value.length * 2 * MESSAGE_BYTES + Math.ceil(value.bytes / 3) * 4;
   if (typeof value !== 'object' || value === null) return 0;
   return Object.values(value).reduce<number>((sum, one) => sum + jsonBytesOf(one), MESSAGE_BYTES);
+}
+
+export interface JsonError {
+  readonly status: number;
+  readonly body: string;
+}
+
+/** Any other gRPC code maps to 500. */
+const HTTP_STATUS: Readonly<Record<number, number>> = {
+  [CODE.cancelled]: 499,
+  [CODE.invalidArgument]: 400,
+  [CODE.notFound]: 404,
+  [CODE.permissionDenied]: 403,
+  [CODE.resourceExhausted]: 429,
+  [CODE.failedPrecondition]: 400,
+  [CODE.outOfRange]: 400,
+  [CODE.unimplemented]: 501,
+  [CODE.unavailable]: 503,
+  [CODE.unauthenticated]: 401,
+};
+
+/** The body and the HTTP status of grpc-gateway. In a stream, an error is the last line. */
+export function toJsonError({ code, message }: EtcdError, isStream: boolean): JsonError {
+  const json = JSON.stringify({ code, message });
+  return { status: HTTP_STATUS[code] ?? 500, body: isStream ? `{"error":${json}}\n` : json };
 }

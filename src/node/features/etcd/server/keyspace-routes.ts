@@ -2,6 +2,10 @@
 
 import { KEYSPACE_OWNER, type KeyspaceOwner } from '../../../../lib/api/admin/keyspace-owner.ts';
 import {
+  type ChangeService,
+  encodeChangePage,
+} from '../../../../lib/api/keyspace/change-service.ts';
+import {
   CONTENT_BYTES_MAX,
   decodeKeyspaceContent,
   encodeKeyspaceLeases,
@@ -28,6 +32,7 @@ import { EMPTY } from '../../../../lib/kernel/bytes.ts';
 import { invalid, MatrixError } from '../../../../lib/kernel/errors.ts';
 import { isObject, type JsonObject } from '../../../../lib/kernel/json-reader.ts';
 import { authoritiesIn } from '../../../../lib/tls/chain.ts';
+import type { FeatureApi } from '../../../server/feature-api.ts';
 import {
   allowFields,
   optionalString,
@@ -54,12 +59,15 @@ const JSON_BYTES_MAX = 4096;
 const RESTORES_BYTES_MAX = RESTORES_MAX * (RESTORE_ID_LENGTH_MAX + 2);
 const CHANGE = { ...POST, permission: 'admin' } as const;
 
-export function keyspaceRoutes(keyspaces: KeyspaceService): Route[] {
-  return [
-    ...administrationRoutes(keyspaces),
-    ...contentRoutes(keyspaces),
-    ...moveRoutes(keyspaces),
-  ];
+export function keyspaceApi(keyspaces: KeyspaceService, changes: ChangeService): FeatureApi {
+  return {
+    routes: [
+      ...administrationRoutes(keyspaces),
+      ...contentRoutes(keyspaces),
+      ...moveRoutes(keyspaces),
+      ...changeRoutes(changes),
+    ],
+  };
 }
 
 function administrationRoutes(keyspaces: KeyspaceService): Route[] {
@@ -297,7 +305,7 @@ function moveRoutes(keyspaces: KeyspaceService): Route[] {
 }
 
 /** Throws unless the caller has this permission, or the one for the keyspace. */
-export function authorizeRead(request: RouteRequest, permission: 'monitor' | 'admin'): ReadLimit {
+function authorizeRead(request: RouteRequest, permission: 'monitor' | 'admin'): ReadLimit {
   const { context } = request;
   const { credential } = context;
   if (credential.allows(permission)) return context;
@@ -307,7 +315,7 @@ export function authorizeRead(request: RouteRequest, permission: 'monitor' | 'ad
 }
 
 /** Calls `read` again once there is memory for a body that did not fit (ADR 0037). */
-export async function binaryResponse(
+async function binaryResponse(
   { context }: RouteRequest,
   read: () => Promise<Uint8Array>,
 ): Promise<RouteResponse> {
@@ -390,4 +398,48 @@ function readContent(body: Uint8Array): KeyspaceContent {
       cause: error,
     });
   }
+}
+
+/** The backups of single keyspaces read the history from these. */
+function changeRoutes(changes: ChangeService): Route[] {
+  return [
+    {
+      ...GET,
+      path: '/v1/keyspaces/{name}/cluster',
+      permission: 'authenticated',
+      summary: 'Identifies the cluster to the backup of a keyspace, which need not exist',
+      handle: async (request) =>
+        jsonResponse(await changes.identify(nameOf(request), authorizeRead(request, 'monitor'))),
+    },
+    {
+      ...GET,
+      path: '/v1/keyspaces/{name}/head',
+      permission: 'authenticated',
+      summary: 'The newest revision of a keyspace, with the time, its epochs and its config tag',
+      handle: async (request) =>
+        jsonResponse(await changes.head(nameOf(request), authorizeRead(request, 'monitor'))),
+    },
+    {
+      ...GET,
+      path: '/v1/keyspaces/{name}/changes',
+      permission: 'authenticated',
+      summary: 'Reads one binary page of the changes of a keyspace: ?revision=&skip=&last=&epoch=',
+      query: ['revision', 'skip', 'last', 'epoch'],
+      isRaw: true,
+      handle: (request) => {
+        const limit = authorizeRead(request, 'admin');
+        const { query } = request;
+        const [revision, lastRevision] = [query.integer('revision'), query.integer('last')];
+        if (revision === undefined || lastRevision === undefined)
+          throw invalid('Parameters revision and last are required');
+        const from = { revision, subRevision: query.integer('skip') ?? 0 };
+        const epoch = query.text('epoch');
+        return binaryResponse(request, async () =>
+          encodeChangePage(
+            await changes.read({ name: nameOf(request), from, lastRevision, epoch }, limit),
+          ),
+        );
+      },
+    },
+  ];
 }

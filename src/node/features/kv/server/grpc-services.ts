@@ -16,7 +16,7 @@ import type { Allocation } from '../../../server/admission.ts';
 import { DISCONNECTED, LAST_READ_MS, toFailure } from '../../../server/failure.ts';
 import type { ServerContext } from '../../../server/feature-api.ts';
 import type { AdmittedCall } from '../../../server/grpc/admitted-call.ts';
-import { authorizeCall, type CallRule } from '../../../server/grpc/call-authorizer.ts';
+import { authorizeCall, type CallRule } from '../../../server/grpc/admitted-call.ts';
 import type { MessageLimit } from '../../../server/grpc/message-limit.ts';
 import { receiveRequest } from '../../../server/grpc/single-request.ts';
 import { type UnaryCall, UnaryCalls } from '../../../server/grpc/unary-call.ts';

@@ -4,7 +4,7 @@ import { KV } from '../../../../lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import type { FeatureApi, ServerContext } from '../../../server/feature-api.ts';
 import type { KvService } from '../kv-service.ts';
 import { authorizedKv } from './authorized-kv.ts';
-import { batchRoutes } from './batch-routes.ts';
+import { batchRoutes, updateRoutes } from './batch-routes.ts';
 import { compatRoutes } from './compat-routes.ts';
 import { addKvMethods } from './grpc-services.ts';
 import { inspectionRoutes } from './inspection-routes.ts';
@@ -13,7 +13,6 @@ import { leaseRoutes } from './lease-routes.ts';
 import { readRoutes } from './read-routes.ts';
 import { assertLimits } from './request-limits.ts';
 import { scanRoutes } from './scan-routes.ts';
-import { updateRoutes } from './update-routes.ts';
 import { watchRoutes } from './watch-routes.ts';
 
 export function kvApi(service: KvService, server: ServerContext): FeatureApi {

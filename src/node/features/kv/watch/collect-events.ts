@@ -3,6 +3,7 @@
 // result that does not fit in memory can be dropped and collected again.
 
 import type { WatchEvent } from '../../../../lib/api/kv/watch-types.ts';
+import type { ReadBudget } from '../../../../lib/kernel/budget.ts';
 import { earlierEnd, type KeyRange } from '../../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { isFinal, MatrixError } from '../../../../lib/kernel/errors.ts';
@@ -11,7 +12,6 @@ import type { CallContext } from '../../../core/routing/call-context.ts';
 import { visitAll } from '../../../core/routing/visit-all.ts';
 import type { Changes } from '../state/history/history.ts';
 import { sizeOfEvent } from '../state/history/history-records.ts';
-import { CollectionBudget } from './collection-budget.ts';
 import type { Feeds } from './feeds.ts';
 import { LIST } from './history-operations.ts';
 import { readHistory, restOf, type Send } from './history-reader.ts';
@@ -169,5 +169,41 @@ function* cutAtShards(piece: Piece, known: Sources['known']): Generator<Piece> {
     const end: Uint8Array = earlierEnd(rest.end, known(rest.start)?.end ?? rest.end);
     yield { start: rest.start, end, position: piece.position };
     rest = restOf(piece, end);
+  }
+}
+
+/**
+ * The budget for the reads that make up one result of a poll. A local store claims a page in the
+ * step that reads it, because thousands of watchers can read before any of them continues.
+ */
+class CollectionBudget implements ReadBudget {
+  readonly #poll: ReadBudget | undefined;
+  #claimed = 0;
+
+  /** Must be used within `poll.run`, which repeats the whole collection if a part does not fit. */
+  constructor(poll: ReadBudget | undefined) {
+    this.#poll = poll;
+  }
+
+  run<Result>(read: () => Promise<Result>): Promise<Result> {
+    return read();
+  }
+
+  check(): void {
+    this.#poll?.check();
+  }
+
+  claim(bytes: number): void {
+    this.#poll?.claim(bytes);
+    this.#claimed += bytes;
+  }
+
+  /** Claims the part of this total that no read has claimed. */
+  claimTotal(bytes: number): void {
+    this.claim(Math.max(0, bytes - this.#claimed));
+  }
+
+  unreserve(): void {
+    this.#poll?.unreserve();
   }
 }
