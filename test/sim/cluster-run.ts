@@ -351,7 +351,10 @@ function usedKeys({ keys, watches }: DrawnRun): number {
   return keys + (watches === undefined ? 0 : EXTRA_KEYS);
 }
 
-/** The checks of keyspaces expect the current cluster version. The native workload has fewer clients. */
+/**
+ * The checks of keyspaces expect the current cluster version. The native workload has fewer
+ * clients.
+ */
 function withKeyspaces(run: DrawnRun, random: Random): DrawnRun {
   const keyspaces = {
     fromMs: between(random, 0, KEYSPACES_HEAD_START_MS),

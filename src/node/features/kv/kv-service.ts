@@ -1,5 +1,5 @@
-// The key-value service, independent of HTTP and gRPC. The servers in `server/` translate requests
-// into these calls, and `kv-router.ts` implements them. Any node serves any call.
+// The key-value service, independent of HTTP and gRPC. `server/` translates requests into these
+// calls, and `client/kv-router.ts` implements them. Any node serves any call.
 
 import type {
   BatchEntry,
