@@ -30,8 +30,6 @@ test('the layout on disk never changes: every key, byte by byte', () => {
     [keys.stagingKey(5, 258), `05${shard}00000102`],
     [keys.dataKey(Uint8Array.of(0, 0xff)), '1000ff'],
     [keys.dataKey(EMPTY), '10'],
-    [keys.prophetKey(9), '2009'],
-    [keys.prophetKey(9, 1, 5), '200900000000000000010000000000000005'],
   ];
   for (const [key, expected] of table) assert.equal(toHex(key), expected);
 });
@@ -43,7 +41,6 @@ test('keys with numbers sort as the numbers do', () => {
     keys.metaKey,
     keys.garbageKey,
     keys.stagingHeaderKey,
-    (number: number) => keys.prophetKey(1, 2, number),
   ];
   for (const make of makers) {
     for (let at = 1; at < NUMBERS.length; at += 1) {
@@ -129,7 +126,7 @@ test('dataRange() keeps the bounds of user keys, and an open end covers all user
   const all = keys.dataRange({ start: EMPTY, end: EMPTY });
   assert.ok(rangeContains(all, keys.dataKey(EMPTY)));
   assert.ok(rangeContains(all, keys.dataKey(HIGHEST_CLIENT)));
-  assert.ok(!rangeContains(all, keys.prophetKey(0)));
+  assert.ok(!rangeContains(all, keys.prophetRange().start));
   const some = keys.dataRange({ start: Uint8Array.of(1), end: Uint8Array.of(2) });
   assert.ok(rangeContains(some, keys.dataKey(Uint8Array.of(1))));
   assert.ok(rangeContains(some, keys.dataKey(Uint8Array.of(1, 0xff, 0xff))));
@@ -156,5 +153,4 @@ test('the ranges of different kinds do not overlap', () => {
   }
   assert.ok(rangeContains(keys.metasRange(), keys.metaKey(2 ** 53 - 1)));
   assert.ok(rangeContains(keys.garbageRange(), keys.garbageKey(2 ** 53 - 1)));
-  assert.ok(rangeContains(keys.prophetRange(), keys.prophetKey(255, 2 ** 53 - 1)));
 });

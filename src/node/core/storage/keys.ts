@@ -380,16 +380,6 @@ export function historyRange(shardId: ShardId): KeyRange {
   return { start, end: prefixEnd(start) };
 }
 
-/** `kind` is the type of Prophet record. Keys of one kind sort by the numbers in `id`. */
-export function prophetKey(kind: number, ...id: readonly number[]): Uint8Array {
-  const key = Buffer.allocUnsafe(2 + 8 * id.length);
-  key[0] = PROPHET;
-  key.writeUInt8(kind, 1);
-  let at = 2;
-  for (const number of id) at = writeNumber(key, number, at);
-  return key;
-}
-
 export function prophetRange(): KeyRange {
   return everything(PROPHET);
 }
