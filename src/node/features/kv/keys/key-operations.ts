@@ -95,7 +95,7 @@ export const DELETE: ShardOperation<'delete', KeyLeader, Write<'delete'>, WriteR
 };
 
 /** Only a node of 0.2.0 sends this, until its first handshake on an empty disk. */
-export const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, BatchResult> = {
+const BATCH: ShardOperation<'batch', KeyLeader, Unsent<BatchCommand>, BatchResult> = {
   name: 'batch',
   keyOf: ({ writes }) => writes[0]?.key ?? EMPTY,
   isWrite: () => true,
