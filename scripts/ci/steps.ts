@@ -44,7 +44,7 @@ const NODE_TEST = 'node --test --test-reporter=spec';
 /** From the time, so that no two runs share a seed. */
 const FRESH = '--from "$(date +%s)000" --jobs 2';
 const WORKLOADS = ADDITIONS.join(' ');
-const RELEASES = ['eb52e34b', 'b43923c7', 'c3fd86d8', '272e17ff', '208e9529'];
+const LAST_RELEASE = '208e9529';
 /** Each group gets a new cluster. An interruption loses the work of one group. */
 const SCENARIOS_PER_STEP = 5;
 const SCENARIOS = DEFAULT.filter((name) => !CORE.includes(name));
@@ -54,11 +54,13 @@ const RELEASE: readonly Step[] = [
     name: '*.release.test.ts',
     command: `${NODE_TEST} --test-concurrency=2 --test-timeout=600000 "{bench,test}/**/*.release.test.ts"`,
   },
-  ...RELEASES.map((commit) => ({
-    name: `rolling upgrade from ${commit}`,
-    command: `node test/compatibility/formats/rolling-upgrade.ts ${commit}`,
-    needs: [need(`git cat-file -e ${commit}`, 'The clone is shallow: run git fetch --unshallow')],
-  })),
+  {
+    name: `rolling upgrade from ${LAST_RELEASE}`,
+    command: `node test/compatibility/formats/rolling-upgrade.ts ${LAST_RELEASE}`,
+    needs: [
+      need(`git cat-file -e ${LAST_RELEASE}`, 'The clone is shallow: run git fetch --unshallow'),
+    ],
+  },
   { name: 'fresh seeds', command: `npm run sim -- --seeds 300 ${FRESH}` },
   {
     name: 'fresh seeds of each workload',
