@@ -8,8 +8,6 @@ export const EXPECTED_FILE = 'expected.json';
 export const POLICY_FILE = 'policy.json';
 /** A lease id, and the token of a watch of all keys from before the keys with lifetimes. */
 export const HANDLES_FILE = 'handles.json';
-/** From format 15 on, a log entry locks both of them. They are in one shard. */
-export const LOCKED_PREFIXES = ['zx-a', 'zx-b'];
 
 export type Content = readonly {
   readonly key: string;

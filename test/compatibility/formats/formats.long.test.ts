@@ -1,14 +1,15 @@
-// Data of each format opens whole. `write-format.ts` wrote it with the release that brought the
-// format.
+// The data of each release opens whole. `write-release.ts` wrote it with that release, and left one
+// node behind, whose logs today's code must apply with the same result.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { LocalCluster, mkv } from '../../harness/local-cluster.ts';
 import { listMembers, untilVoters } from '../../harness/prophet-members.ts';
 import { until } from '../../harness/until.ts';
+import { unpack } from './archives.ts';
+import { requiredKinds } from './command-kinds.ts';
 import {
   contentOf,
   EXPECTED_FILE,
@@ -17,6 +18,8 @@ import {
   policyOf,
   watchAll,
 } from './content.ts';
+import { assertEqualHashes, recordHashes } from './hashes.ts';
+import { LARGE } from './keyspace-commands.ts';
 import {
   etcdOf,
   KEYSPACES_FILE,
@@ -28,14 +31,28 @@ import {
 } from './keyspace-content.ts';
 import { assertLineage } from './keyspace-lineage.ts';
 import { assertProtected } from './keyspace-users.ts';
+import { assertReplay } from './replay.ts';
 
+/** `lacks` is a command that only the two archives before have unapplied. */
+const RELEASES = [
+  { archive: 'release-8e96c9e.tar.zst', format: 1 },
+  { archive: 'release-eb52e34.tar.zst', format: 3 },
+  { archive: 'release-b43923c7.tar.zst', format: 9 },
+  { archive: 'release-c3fd86d8.tar.zst', format: 12 },
+  { archive: 'release-272e17ff.tar.zst', format: 14, lacks: 'merge' },
+  { archive: 'release-208e9529.tar.zst', format: 17, lacks: 'merge' },
+];
+/** Idle clusters of formats that no release has. Only the first has an identity of format 2. */
+const UNRELEASED = [
+  { archive: 'format-2.tar.gz', format: 2 },
+  { archive: 'format-18.tar.gz', format: 18 },
+];
 const TALLY = join('node0', 'db', 'TALLY');
 
-async function startOn(cluster: LocalCluster, archive: string): Promise<void> {
-  mkdirSync(cluster.directory);
-  execFileSync('tar', ['-xzf', join(import.meta.dirname, archive), '-C', cluster.directory]);
+async function start(cluster: LocalCluster): Promise<void> {
   const expected = JSON.parse(readFileSync(join(cluster.directory, EXPECTED_FILE), 'utf8'));
   assert.ok(expected.length > 50, `Only ${expected.length} keys were written`);
+  recordHashes(cluster);
   await cluster.start();
   for (const node of [0, 1, 2]) assert.deepEqual(await contentOf(cluster.url(node)), expected);
   const key = `${cluster.url(1)}/v1/kv/new`;
@@ -58,11 +75,11 @@ async function assertChangedMembers(cluster: LocalCluster): Promise<void> {
 async function assertPolicy(cluster: LocalCluster, format: number): Promise<void> {
   if (format >= 5) {
     const expected = JSON.parse(readFileSync(join(cluster.directory, POLICY_FILE), 'utf8'));
-    assert.equal(expected.tokens.length, format >= 6 ? 3 : 2);
+    assert.equal(expected.tokens.length, 3);
     assert.deepEqual(await policyOf(cluster.url(0)), expected);
   }
   const init = { method: 'POST', body: '{"roles":[]}' };
-  const revision = format >= 6 ? 17 : ({ 5: 16 }[format] ?? 1);
+  const revision = format >= 5 ? 17 : 1;
   await until({ what: 'the policy accepts a change', withinMs: 60_000 }, async () => {
     const text = await (await fetch(`${cluster.url(0)}/v1/auth/users/new/grant`, init)).text();
     return JSON.parse(text).revision === revision ? '' : text;
@@ -94,7 +111,10 @@ async function assertLeaseAndHistory(cluster: LocalCluster, format: number): Pro
 async function assertKeyspaces(cluster: LocalCluster, format: number): Promise<void> {
   const url = cluster.url(0);
   const expected = JSON.parse(readFileSync(join(cluster.directory, KEYSPACES_FILE), 'utf8'));
-  assert.equal(expected.length, 2 + [16, 17, 18].filter((since) => format >= since).length);
+  assert.ok(expected.length >= (format >= 17 ? 5 : 3));
+  // The writer can read these sizes before the last trim. The replay compares the records.
+  const large = expected.find(({ status }: { status: { name: string } }) => status.name === LARGE);
+  for (const field of ['sizeBytes', 'indexBytes']) delete large?.status[field];
   // A later release may add fields to the status.
   const statusless = (all: object[]) => all.map((one) => ({ ...one, status: undefined }));
   const found = await keyspacesOf(url);
@@ -116,11 +136,19 @@ async function assertKeyspaces(cluster: LocalCluster, format: number): Promise<v
   assert.equal(atob(replaced.kvs[0].value), UNFINISHED);
 }
 
-for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18]) {
-  test(`a cluster of format ${format} starts with all keys, values and versions`, async () => {
+for (const { archive, format, lacks } of RELEASES) {
+  const kinds = requiredKinds(format).filter((kind) => kind !== lacks);
+  test(`the lagging node of ${archive} reaches the records of the others`, () =>
+    assertReplay(join(import.meta.dirname, archive), kinds));
+}
+
+for (const { archive, format } of [...RELEASES, ...UNRELEASED]) {
+  test(`the cluster of ${archive} starts with the same content and equal replicas`, async () => {
     const cluster = await LocalCluster.prepare();
     try {
-      await startOn(cluster, `format-${format}.tar.gz`);
+      unpack(join(import.meta.dirname, archive), cluster.directory);
+      const tally = format === 1 ? readFileSync(join(cluster.directory, TALLY)) : undefined;
+      await start(cluster);
       if (format >= 4) await assertChangedMembers(cluster);
       await assertPolicy(cluster, format);
       const restore = format >= 6 ? { state: 'restored', backupId: 'sample' } : { state: 'in-use' };
@@ -136,11 +164,10 @@ for (const format of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17,
         const put = await fetch(`${cluster.url(0)}/v1/kv/${key}`, { method: 'PUT', body: '' });
         assert.equal(put.status, 201);
       }
-      if (format > 1) return;
+      await assertEqualHashes(cluster);
+      if (tally === undefined) return;
       // A program of format 1 compares it with the database before it sees that it must refuse.
-      const archive = join(import.meta.dirname, 'format-1.tar.gz');
-      const before = execFileSync('tar', ['-xzOf', archive, `./${TALLY}`]);
-      assert.deepEqual(readFileSync(join(cluster.directory, TALLY)), before);
+      assert.deepEqual(readFileSync(join(cluster.directory, TALLY)), tally);
     } finally {
       await cluster.close();
     }

@@ -17,7 +17,7 @@ export const PROTECTED = 'users';
 
 /** No lease of the sample expires, however old the archive is. */
 const TTL_SECONDS = 2 ** 32;
-const ALL = { key: 'AA==', range_end: 'AA==' };
+export const ALL = { key: 'AA==', range_end: 'AA==' };
 
 interface Status {
   readonly name: string;
@@ -116,7 +116,7 @@ export async function keyspacesOf(url: string): Promise<object[]> {
 }
 
 /** Makes eight revisions. */
-async function writeHistory(etcd: ReturnType<typeof etcdOf>): Promise<void> {
+export async function writeHistory(etcd: ReturnType<typeof etcdOf>): Promise<void> {
   for (const value of ['compacted', 'older', 'newer']) await etcd('kv/put', pair('a', value));
   await etcd('kv/put', pair('large', 'x'.repeat(3000)));
   await etcd('kv/txn', {
@@ -147,7 +147,7 @@ async function compact(url: string): Promise<void> {
   );
 }
 
-function pair(key: string, value: string): object {
+export function pair(key: string, value: string): object {
   return { key: btoa(key), value: btoa(value) };
 }
 
