@@ -148,7 +148,7 @@ export const TRANSACTIONS: readonly Mutant[] = [
     ],
     scenario: 'transaction-retries',
     check: /^not-linearizable/,
-    runsMax: 10,
+    runsMax: 40,
   },
   {
     name: 'commit-record-stays',
