@@ -43,10 +43,13 @@ test('a step that has passed keeps its result and skips, and one that failed run
 });
 
 test('an interrupted step has not passed, even if it exits with 0', async () => {
+  // Not a trap: Bash can spin forever if the signal arrives while it starts a command.
+  const program =
+    "process.on('SIGINT', () => process.exit(0)); console.log('ready'); setInterval(() => {}, 1e3)";
   const stop = new AbortController();
   const { outcomes, saved } = await run(
     [
-      { name: 'a', command: "trap 'exit 0' INT; echo ready; while true; do sleep 0.1; done" },
+      { name: 'a', command: `exec '${process.execPath}' --eval "${program}"` },
       { name: 'b', command: 'true' },
     ],
     { signal: stop.signal, write: (text) => text.includes('ready') && stop.abort() },
