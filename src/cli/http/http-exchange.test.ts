@@ -114,3 +114,19 @@ test("only requests without credentials use Node's proxy settings", async (conte
   assert.equal((await exchange(`https://${address}/d`, GET)).status, 200);
   assert.deepEqual(seen, [`http://${address}/b`, address, address]);
 });
+
+test('an abort ends a request whose tunnel never completes its TLS handshake', async (context) => {
+  const abort = new AbortController();
+  const proxy = createServer();
+  proxy.on('connect', (_request, socket) => {
+    context.after(() => socket.destroy());
+    socket.write('HTTP/1.1 200 OK\r\n\r\n');
+    socket.once('data', () => abort.abort(new Error('too late')));
+  });
+  const address = await start(context, proxy);
+  context.after(setGlobalProxyFromEnv({ HTTPS_PROXY: `http://${address}` }));
+  await assert.rejects(
+    exchange(`https://${address}`, { ...GET, signal: abort.signal }),
+    /too late/,
+  );
+});

@@ -9,6 +9,7 @@ import { assert } from '../../lib/kernel/assert.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { reasonOf, systemCodeOf } from '../../lib/kernel/error-text.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
+import { unlessAborted } from '../../lib/kernel/promised.ts';
 import { NotTlsError } from '../../lib/wire/tcp/connector.ts';
 import { trustOnly, verifyingConnector } from '../../lib/wire/tcp/server-trust.ts';
 import type { Security } from './endpoints.ts';
@@ -98,7 +99,7 @@ async function send(
     outgoing.on('response', resolve).on('error', reject);
   });
   try {
-    await Promise.race([untilConnected(outgoing), responded]);
+    await Promise.race([untilConnected(outgoing, options.signal), responded]);
   } catch (cause) {
     const isUntrusted = outgoing.socket instanceof TLSSocket && outgoing.socket.authorizationError;
     const reason = isUntrusted ? await explainDistrust(url, options, cause) : explain(cause);
@@ -108,24 +109,31 @@ async function send(
   return await responded;
 }
 
-/** The socket of an earlier request, or of a tunnel, is connected already. */
-function untilConnected(outgoing: ClientRequest): Promise<void> {
-  return new Promise((resolve) => {
-    const timer = setTimeout(
-      () => outgoing.destroy(new Error('connection timed out')),
-      CONNECT_MS_MAX,
-    );
+/**
+ * The socket of an earlier request, or of a tunnel, is connected already. Until a tunnel is, the
+ * request has no socket, and so reports neither an abort nor its destruction.
+ */
+function untilConnected(outgoing: ClientRequest, signal: AbortSignal): Promise<void> {
+  const connected = new Promise<void>((resolve, reject) => {
+    const onError = (error: Error): void => {
+      clearTimeout(timer);
+      outgoing.destroy();
+      reject(error);
+    };
     const onConnect = (): void => {
       clearTimeout(timer);
       resolve();
     };
-    outgoing.on('error', () => clearTimeout(timer));
+    const timer = setTimeout(() => onError(new Error('connection timed out')), CONNECT_MS_MAX);
+    timer.unref();
+    outgoing.on('error', onError);
     outgoing.on('socket', (socket) => {
       const event = socket instanceof TLSSocket ? 'secureConnect' : 'connect';
       if (socket.connecting) socket.once(event, onConnect);
       else if (!socket.destroyed) onConnect();
     });
   });
+  return unlessAborted(connected, signal, () => signal.reason);
 }
 
 /** A failed system call is named by its code, because the caller names the address. */
