@@ -33,10 +33,12 @@ const AT_LIMIT_RETRY_MS = 60_000;
 /** More concurrent splits would compete for disk reads and flood Prophet with id requests. */
 const SPLITS_MAX = 16;
 
+type Accuracy = KvReplica['machine']['size']['accuracy'];
+
 /** Why a shard could not be split. Another scan is useless until its key count or size changes. */
 type Unsplittable =
   | { readonly type: 'single-key'; readonly keys: number }
-  | { readonly type: 'overestimated'; readonly untilBytes: number };
+  | { readonly type: 'overestimated'; readonly untilBytes: number; readonly accuracy: Accuracy };
 
 /**
  * `skipped`: nothing was proposed, for example because the leader or the epoch changed meanwhile.
@@ -76,7 +78,10 @@ export class Splitter {
     if (this.#options.clock.now() < this.#pausedUntil) return;
     const unsplittable = this.#unsplittable.get(replica.shardId);
     if (unsplittable?.type === 'single-key' && unsplittable.keys === keys) return;
-    if (unsplittable?.type === 'overestimated' && sizeBytes < unsplittable.untilBytes) return;
+    // A recount removes the error that `untilBytes` allows for.
+    const isOverestimated =
+      unsplittable?.type === 'overestimated' && unsplittable.accuracy === machine.size.accuracy;
+    if (isOverestimated && sizeBytes < unsplittable.untilBytes) return;
     if (this.#busy.size >= SPLITS_MAX) {
       this.#queued.add(replica.shardId);
       return;
@@ -163,13 +168,14 @@ export class Splitter {
   async #splitBySize(replica: KvReplica): Promise<SplitAttempt> {
     const { epoch, start } = replica.meta;
     const { keys, sizeBytes } = replica.machine.counters;
+    const { accuracy } = replica.machine.size;
     const targetBytes = this.#options.capacityBytes;
     const planner = new SplitPlanner({ start, sizeBytes, targetBytes });
     const parts = await this.#measure(replica, planner);
     const missingBytes = targetBytes - planner.measuredBytes;
     if (missingBytes > 0) {
       const untilBytes = sizeBytes + missingBytes;
-      this.#unsplittable.set(replica.shardId, { type: 'overestimated', untilBytes });
+      this.#unsplittable.set(replica.shardId, { type: 'overestimated', untilBytes, accuracy });
       return SKIPPED;
     }
     if (parts.length === 0) {
