@@ -406,12 +406,12 @@ export class Prophet {
   }
 
   /**
-   * Raises the version if every node supports it. Otherwise the first users and keyspaces of a new
-   * cluster could come before the next tick, and get the rules of the oldest version.
+   * Raises the version of a new cluster if every node supports it. Otherwise its first users and
+   * keyspaces could come before the next tick, and get the rules of the oldest version.
    */
   async #leadAtNewestVersion(deadline: number): Promise<void> {
     const { upgrade } = (await this.#leadUpToDate(deadline)).members;
-    if (upgrade.isDue) await upgrade.raise(deadline);
+    if (upgrade.isDue && !this.#options.machine.hasRaisedVersion) await upgrade.raise(deadline);
   }
 
   readonly #propose = async (command: Command, deadline: number): Promise<number> =>

@@ -5,6 +5,7 @@ import {
   SUPPORTED_CLUSTER_VERSION as NEW,
   OLDEST_CLUSTER_VERSION as OLD,
 } from '../../../lib/kernel/cluster/cluster-version.ts';
+import { encodeCommand } from '../state/commands.ts';
 import { LATER, LOCAL, Setting } from '../testing/prophet-world.ts';
 
 /** Three members, of which `n1` leads, and one store. A release of 0 does not respond. */
@@ -85,7 +86,15 @@ test('a lost member can be replaced while it blocks the version', async () => {
   assert.deepEqual([clusterVersion, membership?.members.length], [OLD, 4]);
 });
 
-test('a change of the policy raises the version first, if it can', async () => {
+test('a change of the policy does not wait for the version during an upgrade', async () => {
+  const { setting, node } = await clusterOf({ n2: NEW, n3: NEW, store: NEW });
+  await setting.group.propose(encodeCommand({ type: 'raise-version', version: OLD }));
+  node.isStoredByOthers = false;
+  await setting.prophet.preparePolicyChange({}, LATER);
+  assert.equal(setting.machine.state.clusterVersion, OLD);
+});
+
+test('in a new cluster, a change of the policy raises the version first, if it can', async () => {
   for (const n2 of [OLD, NEW]) {
     const { setting } = await clusterOf({ n2, n3: NEW, store: NEW });
     await setting.prophet.preparePolicyChange({}, LATER);

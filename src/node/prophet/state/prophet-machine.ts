@@ -55,7 +55,8 @@ export class ProphetMachine implements StateMachine {
   readonly #stores = new Map<StoreId, StoreRecord>();
   readonly #shards = new Map<ShardId, ShardMeta>();
   readonly #members = new Map<string, Uint8Array>();
-  #clusterVersion = OLDEST_CLUSTER_VERSION;
+  /** 0 until the version is first raised. */
+  #raisedVersion = 0;
   #membership: Membership | undefined;
   readonly #policy = new PolicyState();
   #catalog = new CatalogState();
@@ -75,6 +76,15 @@ export class ProphetMachine implements StateMachine {
       policy: this.#policy.policy,
       catalog: this.#catalog,
     };
+  }
+
+  /** False in a new cluster, which only assumes the oldest version. */
+  get hasRaisedVersion(): boolean {
+    return this.#raisedVersion > 0;
+  }
+
+  get #clusterVersion(): number {
+    return Math.max(OLDEST_CLUSTER_VERSION, this.#raisedVersion);
   }
 
   /** Changes whenever the stores do. It is not replicated, so it differs between members. */
@@ -112,7 +122,7 @@ export class ProphetMachine implements StateMachine {
     this.#initialShards.clear();
     this.#members.clear();
     this.#catalog = new CatalogState();
-    this.#clusterVersion = OLDEST_CLUSTER_VERSION;
+    this.#raisedVersion = 0;
     this.#membership = undefined;
     for (const { key, value } of entries) if (!isPolicyKey(key)) this.#loadRecord(key, value);
     this.#policy.load(entries);
@@ -130,7 +140,7 @@ export class ProphetMachine implements StateMachine {
     } else if (kind === records.RECORD_KINDS.member) {
       this.#members.set(view(key.subarray(2)).toString('utf8'), records.decodeMember(key, value));
     } else if (kind === records.RECORD_KINDS.version) {
-      this.#clusterVersion = Math.max(OLDEST_CLUSTER_VERSION, records.decodeVersion(key, value));
+      this.#raisedVersion = records.decodeVersion(key, value);
     } else if (kind === records.RECORD_KINDS.membership) {
       this.#membership = records.decodeMembership(key, value);
     } else if (kind === records.RECORD_KINDS.droppedShard) {
@@ -310,7 +320,7 @@ export class ProphetMachine implements StateMachine {
   }
 
   #raiseVersion(version: number, batch: ApplyBatch): CommandResult {
-    this.#clusterVersion = Math.max(this.#clusterVersion, version);
+    this.#raisedVersion = Math.max(this.#clusterVersion, version);
     batch.put(records.VERSION_KEY, records.encodeVersion(this.#clusterVersion));
     return done(this.#clusterVersion);
   }
