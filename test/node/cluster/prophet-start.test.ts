@@ -117,14 +117,22 @@ test('founders that lose their disks form no second cluster while a survivor is 
     { lost: ['n1', 'n2', 'n3'], down: [] },
     // No version shows that this cluster exists.
     { lost: ['n1', 'n2', 'n3'], down: [], config: { supportedVersion: OLDEST_CLUSTER_VERSION } },
+    // Only the first founder meets the survivor.
+    {
+      lost: ['n1', 'n2', 'n3'],
+      down: [],
+      later: ['n4'],
+      config: { supportedVersion: OLDEST_CLUSTER_VERSION },
+    },
   ];
-  for (const { lost, down, config = {} } of cases) {
+  for (const { lost, down, later = [], config = {} } of cases) {
     const cluster = await NodeCluster.start(4, { configOf: () => config });
     await cluster.run(3000);
     for (const name of [...lost, ...down]) cluster.kill(name);
     for (const name of lost) {
       await cluster.killAndRestart(name, new MemoryState());
       await cluster.run(3000);
+      for (const survivor of later.splice(0)) cluster.kill(survivor);
     }
     await cluster.run(10_000);
     for (const name of lost) {

@@ -263,7 +263,8 @@ test('a Prophet member with a corrupt replica still reports that it has a histor
         store: of.store,
         disks,
         addressBook,
-        versions: () => ({ supportedVersion: 2, clusterVersion: 1 }),
+        versions: () => ({ supportedVersion: 18, clusterVersion: 17 }),
+        knowsCluster: () => false,
       },
     );
     const { response } = answer ?? {};

@@ -131,6 +131,8 @@ export interface OwnGroup {
   readonly disks: MemberDisks;
   readonly addressBook: AddressBook;
   readonly versions: () => VersionReport;
+  /** Whether a peer has shown that the cluster exists, which the other founders must learn too. */
+  readonly knowsCluster: () => boolean;
 }
 
 /** Returns undefined unless the request probes Prophet's group. */
@@ -148,7 +150,7 @@ export function probeOwnGroup(
 async function respondToProbe(
   { memberName, memberNonce, incarnation, earlierIncarnations }: ProbeReplicaRequest,
   from: { readonly address: string },
-  { store, disks, addressBook, versions }: OwnGroup,
+  { store, disks, addressBook, versions, knowsCluster }: OwnGroup,
 ): Promise<PeerResponseInit> {
   let verdict: DiskVerdict = 'remembered';
   if (memberName !== '') {
@@ -170,7 +172,7 @@ async function respondToProbe(
   const value = {
     ...versions(),
     ...(removal && { shard: toShard(removal) }),
-    hasHistory: hasHistory(store) || addressBook.membership !== undefined,
+    hasHistory: hasHistory(store) || addressBook.membership !== undefined || knowsCluster(),
     hasOtherDisk: verdict === 'other-disk',
     isLeftBehind: verdict === 'left-behind',
   };

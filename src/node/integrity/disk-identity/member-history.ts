@@ -12,7 +12,7 @@ import type { Transport } from '../../core/transport/transport.ts';
 import { readShard } from '../../prophet/client/prophet-codec.ts';
 import type { VersionReport } from '../../prophet/members/local-member.ts';
 
-/** Whether a member has seen an election. `unknown` if it does not respond. */
+/** Whether a member knows of an election. `unknown` if it does not respond. */
 export type History = 'none' | 'some' | 'unknown';
 
 /**
