@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { Client, credentials, type ServiceError } from '@grpc/grpc-js';
 import * as fc from 'fast-check';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { ErrorCode } from '../../../src/lib/kernel/errors.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
@@ -34,7 +35,12 @@ interface Call {
 const PATIENCE_MS = 10_000;
 /** Every round uses this address, because each server stops before the next one starts. */
 const address = `127.0.0.1:${await findFreePorts(1)}`;
-const HELLO = { clusterId: 'test', fromAddress: '127.0.0.1:1', protocolVersion: 1 };
+const HELLO = {
+  clusterId: 'test',
+  fromAddress: '127.0.0.1:1',
+  protocolVersion: 1,
+  supportedVersion: SUPPORTED_CLUSTER_VERSION,
+};
 /** Codes that indicate a server fault or a missing response. */
 const WRONG: readonly ErrorCode[] = ['INTERNAL', 'OUTCOME_UNKNOWN', 'TIMEOUT'];
 

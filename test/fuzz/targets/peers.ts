@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { ExchangeRequest } from '../../../src/lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import type { LinkEvents } from '../../../src/lib/wire/streams/link.ts';
 import {
@@ -74,7 +75,14 @@ async function take(frames: readonly Hostile[]): Promise<void> {
   for (const { to, storeId, address, frame } of frames) {
     const link = wire.openExchange({ address: to, lane: 'control' }, DEAF);
     const who = { fromStoreId: storeId, fromAddress: address, incarnation: 1 };
-    link.write({ hello: { ...who, clusterId: 'test', protocolVersion: 1 } });
+    link.write({
+      hello: {
+        ...who,
+        clusterId: 'test',
+        protocolVersion: 1,
+        supportedVersion: SUPPORTED_CLUSTER_VERSION,
+      },
+    });
     const sound = decoded(frame);
     if (sound !== undefined && !isOfLaterProcess(sound)) link.write(sound);
     await cluster.run(50);
@@ -105,7 +113,12 @@ async function takeSnapshot({ to, changes }: HostileSnapshot): Promise<void> {
   let header = encodeHeader({ meta, last: { term: 2, index: 100 }, from, to: target, term: 2 });
   for (const change of changes) header = changedHeader(header, change);
   const link = cluster.strangerAt('stranger').openSnapshot({ address: to }, DEAF);
-  const hello = { clusterId: 'test', fromAddress: 'stranger', protocolVersion: 1 };
+  const hello = {
+    clusterId: 'test',
+    fromAddress: 'stranger',
+    protocolVersion: 1,
+    supportedVersion: SUPPORTED_CLUSTER_VERSION,
+  };
   link.write({ hello, header });
   const key = dataKey(utf8('key'));
   const entries = [{ key, value: encodeValue(key, { version: 9, value: utf8('value') }) }];

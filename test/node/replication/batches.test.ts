@@ -67,6 +67,6 @@ test('a batch that crosses a shard boundary is rejected with a message, and writ
     [error.code, error.outcome, error.retry],
     ['INVALID_ARGUMENT', 'not-applied', 'no'],
   );
-  assert.match(error.text, /one shard: "x" is in shard 1, "a" is not; write them individually/);
+  assert.match(error.text, /one shard: "x" is in shard 1, "a" is not$/);
   assert.deepEqual([await cluster.get('x'), await cluster.get('a')], [undefined, undefined]);
 });

@@ -159,7 +159,8 @@ test('a shard with an empty value is carried over in a snapshot', async () => {
   await cluster.add(4);
   await cluster.changeMembers(1, { type: 'add-learner', replicaId: 20, storeId: 4 });
   await cluster.until(() => cluster.nodes.get(4)?.store.shard(1)?.keys === 2, 'store 4 has it');
-  await cluster.run(1000);
+  // Until the leader has counted the shard, and the replicas have flushed that.
+  await cluster.run(3000);
   const { shard, node } = await cluster.leaderOf(1);
   assert.equal(
     await cluster.stateOf(4, shard.meta),

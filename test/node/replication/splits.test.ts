@@ -121,8 +121,9 @@ test('a split that a crash interrupts at any write leaves two intact shards', as
       [...cluster.nodes.values()].every(({ store }) => store.shards().length === 2);
     await cluster.until(isSplit, `two shards everywhere after write ${at}`);
     for (const key of ['a', 'm', 'z']) assert.equal(await cluster.get(key), 'v');
+    // Until the leaders have counted both shards, and the replicas have flushed that.
+    await cluster.run(5000);
     for (const { meta } of node.store.shards()) {
-      await cluster.run(1000);
       const states = await Promise.all([1, 2, 3].map((id) => cluster.stateOf(id, meta)));
       assert.equal(new Set(states).size, 1);
     }

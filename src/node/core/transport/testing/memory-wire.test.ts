@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, test } from 'node:test';
 import { SystemClock } from '../../../../lib/kernel/clock.ts';
+import { SUPPORTED_CLUSTER_VERSION } from '../../../../lib/kernel/cluster/cluster-version.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { ExchangeRequestInit } from '../../../../lib/wire/gen/matrixkv/v1/transport_pb.ts';
 import type { Link } from '../../../../lib/wire/streams/link.ts';
@@ -169,6 +170,7 @@ describe('input from a peer', () => {
     fromAddress: 'stranger',
     toStoreId: 0,
     protocolVersion: 1,
+    supportedVersion: SUPPORTED_CLUSTER_VERSION,
   };
 
   test('a malformed envelope is dropped and counted, and the stream continues', async () => {
