@@ -1,5 +1,5 @@
-// What a store does for the keyspaces that it leads: it executes their calls, and proposes their
-// housekeeping.
+// What a store does for its keyspaces. Any replica may serve a read. The leader also executes the
+// writes, and proposes the housekeeping.
 
 import { keyspaceOf } from '../../../../lib/api/keyspace/keyspace-name.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
