@@ -362,7 +362,7 @@ export class CoreNode {
         ...this.#versions(),
         clusterOptions: this.prophetRole?.clusterOptions ?? {},
       }),
-      knowsCluster: () => this.#knowsCluster(),
+      knowsCluster: () => addressBook.membership !== undefined || this.#knowsCluster(),
       disks: new MemberDisks({
         clusterId: this.#config.clusterId,
         engine: this.#ports.engine,

@@ -172,7 +172,7 @@ async function respondToProbe(
   const value = {
     ...versions(),
     ...(removal && { shard: toShard(removal) }),
-    hasHistory: hasHistory(store) || addressBook.membership !== undefined || knowsCluster(),
+    hasHistory: hasHistory(store) || knowsCluster(),
     hasOtherDisk: verdict === 'other-disk',
     isLeftBehind: verdict === 'left-behind',
   };
