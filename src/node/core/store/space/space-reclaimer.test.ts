@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { EMPTY, type KeyRange, unsharedRange } from '../../../../lib/kernel/bytes.ts';
 import { NOOP_OBSERVER } from '../../../../lib/kernel/observer.ts';
 import { dataRange, logRange } from '../../storage/keys.ts';
-import { DEAD_BYTES_MIN, SpaceReclaimer } from './space-reclaimer.ts';
+import { DEAD_BYTES_MIN, SpaceReclaimer, WORTH_BYTES } from './space-reclaimer.ts';
 
 class SlowCompaction {
   readonly ranges: KeyRange[] = [];
@@ -25,40 +25,41 @@ class SlowCompaction {
   }
 }
 
+const MIB = 2 ** 20;
 const PORTS = { observer: NOOP_OBSERVER, clock: { now: () => 0 }, host: { liveBytesIn: () => 0 } };
 const rangeOf = (at: number): KeyRange =>
   unsharedRange(dataRange({ start: Uint8Array.of(at), end: Uint8Array.of(at + 1) }));
 
 test('a range is compacted once enough of it was deleted, one range at a time', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 100 });
-  reclaimer.deleted(rangeOf(1), 60);
-  reclaimer.deleted(rangeOf(2), 60);
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
+  reclaimer.deleted(rangeOf(1), 60 * MIB);
+  reclaimer.deleted(rangeOf(2), 60 * MIB);
   assert.deepEqual(engine.ranges, []);
-  reclaimer.deleted(rangeOf(1), 40);
-  reclaimer.deleted(rangeOf(2), 40);
+  reclaimer.deleted(rangeOf(1), 4 * MIB);
+  reclaimer.deleted(rangeOf(2), 4 * MIB);
   assert.deepEqual(engine.ranges, [rangeOf(1)]);
   await engine.finish();
   assert.deepEqual(engine.ranges, [rangeOf(1), rangeOf(2)]);
   await engine.finish();
-  reclaimer.deleted(rangeOf(1), 99);
+  reclaimer.deleted(rangeOf(1), WORTH_BYTES - 1);
   assert.equal(engine.ranges.length, 2);
 });
 
 test('a large unsplit range is compacted only once a quarter of its size was deleted', () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 100 });
-  reclaimer.deletedFromUnsplit(rangeOf(1), 700, 3200);
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
+  reclaimer.deletedFromUnsplit(rangeOf(1), 448 * MIB, 2048 * MIB);
   assert.deepEqual(engine.ranges, []);
-  reclaimer.deletedFromUnsplit(rangeOf(1), 100, 3200);
+  reclaimer.deletedFromUnsplit(rangeOf(1), 64 * MIB, 2048 * MIB);
   assert.deepEqual(engine.ranges, [rangeOf(1)]);
 });
 
 test('low disk space lowers the compaction threshold, also for earlier deletes', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 640 });
-  reclaimer.deleted(rangeOf(1), 10);
-  reclaimer.deleted(rangeOf(2), 9);
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
+  reclaimer.deleted(rangeOf(1), MIB);
+  reclaimer.deleted(rangeOf(2), MIB - 1);
   reclaimer.spaceIsShort(true);
   const urgent = [1, 2].map((shardId) => ({ ...rangeOf(shardId), isSpaceShort: true }));
   assert.deepEqual(engine.ranges, urgent.slice(0, 1));
@@ -67,18 +68,18 @@ test('low disk space lowers the compaction threshold, also for earlier deletes',
   assert.deepEqual(engine.ranges, urgent);
   await engine.finish();
   reclaimer.spaceIsShort(false);
-  reclaimer.deleted(rangeOf(1), 639);
+  reclaimer.deleted(rangeOf(1), WORTH_BYTES - 1);
   assert.equal(engine.ranges.length, 2);
 });
 
 test('a Raft log is compacted only if tables hold much of it, or space is short', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 1 });
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
   const log = logRange(1, 0, Number.MAX_SAFE_INTEGER);
-  reclaimer.deleted(log, 1);
+  reclaimer.deleted(log, WORTH_BYTES);
   await engine.finish();
   reclaimer.spaceIsShort(true);
-  reclaimer.deleted(log, 1);
+  reclaimer.deleted(log, WORTH_BYTES);
   assert.deepEqual(engine.ranges, [
     { ...log, bytesMin: DEAD_BYTES_MIN },
     { ...log, isSpaceShort: true },
@@ -87,22 +88,22 @@ test('a Raft log is compacted only if tables hold much of it, or space is short'
 
 test('a failed compaction does not stop later ones', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 1 });
-  reclaimer.deleted(rangeOf(1), 1);
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
+  reclaimer.deleted(rangeOf(1), WORTH_BYTES);
   await engine.finish(new Error('Disk is busy'));
-  reclaimer.deleted(rangeOf(2), 1);
+  reclaimer.deleted(rangeOf(2), WORTH_BYTES);
   assert.deepEqual(engine.ranges, [rangeOf(1), rangeOf(2)]);
 });
 
 test('a full disk is swept once for uncounted deletes, and counted ones go first', async () => {
   const engine = new SlowCompaction();
-  const reclaimer = new SpaceReclaimer({ engine, ...PORTS, worthBytes: 1 });
+  const reclaimer = new SpaceReclaimer({ engine, ...PORTS });
   const border = Uint8Array.of(7);
   reclaimer.sweep(() => [border]);
   assert.equal(engine.ranges.length, 0);
   reclaimer.spaceIsShort(true);
   reclaimer.sweep(() => [border]);
-  reclaimer.deleted(rangeOf(1), 1);
+  reclaimer.deleted(rangeOf(1), WORTH_BYTES);
   for (let count = 0; count < 3; count += 1) await engine.finish();
   reclaimer.sweep(() => [border]);
   const ranges = [{ start: EMPTY, end: border }, rangeOf(1), { start: border, end: EMPTY }];

@@ -19,8 +19,6 @@ export interface SpaceReclaimerOptions {
   readonly host: { liveBytesIn(range: KeyRange): number };
   /** Without it a sweep assumes that a compaction has the space it needs. */
   readonly space?: Pick<SpaceAccount, 'check'>;
-  /** The number of deleted bytes in a range that triggers a compaction. */
-  readonly worthBytes?: number;
 }
 
 interface Deleted {
@@ -28,7 +26,8 @@ interface Deleted {
   readonly bytes: number;
 }
 
-const WORTH_BYTES = 64 * 1024 * 1024;
+/** The number of deleted bytes in a range that triggers a compaction. */
+export const WORTH_BYTES = 64 * 1024 * 1024;
 /** An unsplit range's threshold grows with its live data once that exceeds this multiple of it. */
 const LIVE_FACTOR = 4;
 /** On a full disk, the threshold is divided by this factor. */
@@ -77,8 +76,7 @@ export class SpaceReclaimer {
 
   /** Like `deleted`, but scales the threshold, because a compaction may rewrite gigabytes here. */
   deletedFromUnsplit(range: KeyRange, bytes: number, liveBytes: number): void {
-    const { worthBytes = WORTH_BYTES } = this.#options;
-    const scale = Math.max(1, liveBytes / (LIVE_FACTOR * worthBytes));
+    const scale = Math.max(1, liveBytes / (LIVE_FACTOR * WORTH_BYTES));
     this.deleted(range, bytes / scale, liveBytes / scale);
   }
 
@@ -124,8 +122,7 @@ export class SpaceReclaimer {
   }
 
   get #worthBytes(): number {
-    const { worthBytes = WORTH_BYTES } = this.#options;
-    return this.#isSpaceShort ? worthBytes / SHORT_FACTOR : worthBytes;
+    return this.#isSpaceShort ? WORTH_BYTES / SHORT_FACTOR : WORTH_BYTES;
   }
 
   #compactSoon(name: string, range: KeyRange): void {
