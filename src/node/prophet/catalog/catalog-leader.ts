@@ -11,6 +11,7 @@ import {
   keyspaceOf,
 } from '../../../lib/api/keyspace/keyspace-name.ts';
 import { aboveLostRevisions } from '../../../lib/api/kv/version-floor.ts';
+import { assert } from '../../../lib/kernel/assert.ts';
 import { EMPTY, equalBytes, rangeContains } from '../../../lib/kernel/bytes.ts';
 import type { Clock } from '../../../lib/kernel/clock.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
@@ -135,13 +136,17 @@ export class CatalogLeader {
 
   /** Does nothing unless the shard is being dropped, and its leader has reported it. */
   async #drop(shardId: ShardId, deadline: number): Promise<void> {
-    const { heartbeats, propose } = this.#options;
+    const { machine, heartbeats, propose } = this.#options;
     const revision = this.#dropping.get(shardId);
     const shard = revision === undefined ? undefined : heartbeats.meta(shardId);
     const name = shard && keyspaceOf(shard);
     if (revision === undefined || shard === undefined || name === undefined) return;
     const { generation } = shard.epoch;
     await propose({ type: 'drop-keyspace', shardId, name, generation, revision }, deadline);
+    assert(
+      machine.state.catalog.isDropped(shardId),
+      'A shard must be dropped before it is forgotten',
+    );
     for (const known of [this.#ledAt, this.#revisions, this.#dropping]) known.delete(shardId);
   }
 
