@@ -92,13 +92,13 @@ export class ImportInput {
 }
 
 /** Explains common mistakes. The readers validate the rest, because they can name the line. */
-function checkIsText([first = 0, second]: Uint8Array): void {
+function checkIsText([first, second]: Uint8Array): void {
   if (first === 0x1f && second === 0x8b) {
     const problem = 'it is compressed with gzip, so run `gunzip < FILE | mkv import`';
     throw new InputError(problem, { isInEntry: false });
   }
-  // UTF-16 starts with one of the two bytes that UTF-8 never contains.
-  if (first >= 0xfe)
+  // UTF-16 starts with its byte-order mark or has a NUL here. JSON in UTF-8 has neither.
+  if (first === 0xfe || first === 0xff || first === 0 || second === 0)
     throw new InputError('it is not valid UTF-8: save it as UTF-8', { isInEntry: false });
 }
 

@@ -97,7 +97,10 @@ test('a bad line is reported with its number and cause, after the lines before i
 
 test('UTF-16 is rejected with the remedy', async () => {
   const expected = { entries: [], fault: 'input: it is not valid UTF-8: save it as UTF-8' };
-  assert.deepEqual(await readInput(Buffer.from(`\ufeff${GOOD}`, 'utf16le')), expected);
+  for (const text of [`\ufeff${GOOD}`, GOOD]) {
+    assert.deepEqual(await readInput(Buffer.from(text, 'utf16le')), expected);
+    assert.deepEqual(await readInput(Buffer.from(text, 'utf16le').swap16()), expected);
+  }
 });
 
 test('a line is rejected as soon as it passes the limit', () => {
