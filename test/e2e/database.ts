@@ -215,8 +215,10 @@ export async function askPod<Answer>(name: string, path: string): Promise<Answer
   return await nodes.ask<Answer>(pod, path);
 }
 
+/** Omits removed stores, which an earlier scenario may have left under the name of a pod. */
 export async function readStores(): Promise<readonly Store[]> {
-  return (await ask<{ readonly stores: readonly Store[] }>('/v1/stores')).stores;
+  const { stores } = await ask<{ readonly stores: readonly Store[] }>('/v1/stores');
+  return stores.filter(({ state }) => state !== 'removed');
 }
 
 export async function readShards(): Promise<readonly Shard[]> {
@@ -307,7 +309,7 @@ async function whatIsMissing(): Promise<string> {
 
 /** Returns '' if exactly `storesWanted` stores exist, all are up, and no shard lacks a replica. */
 export async function missingReplicas(storesWanted: number): Promise<string> {
-  const stores = (await readStores()).filter(({ state }) => state !== 'removed');
+  const stores = await readStores();
   const up = stores.filter(({ state }) => state === 'up');
   if (up.length !== storesWanted || stores.length !== storesWanted) {
     return `stores: ${stores.map(({ name, id, state }) => `${name} (${id}) ${state}`).join(', ')}`;

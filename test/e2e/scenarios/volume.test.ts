@@ -23,7 +23,7 @@ test('a volume and its pod are deleted', async (context) => {
       withinMs: REPAIR_MS,
       problem: async () => {
         const stores = await readStores();
-        const isThere = stores.some(({ id, state }) => id === lost.id && state !== 'removed');
+        const isThere = stores.some(({ id }) => id === lost.id);
         return isThere ? `store ${lost.id} is still there` : await missingReplicas(DATA_PODS);
       },
     });
