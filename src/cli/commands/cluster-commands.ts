@@ -2,7 +2,6 @@
 
 import { type Command, Option } from 'commander';
 import { type ListedStore, requestRateOf, type Shard } from '../../lib/api/admin/cluster.ts';
-import { selectFull } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import { describeBytes, utf8 } from '../../lib/kernel/bytes.ts';
 import { describeObstacle } from '../../lib/kernel/cluster/shard-load.ts';
 import { hasCode, MatrixError } from '../../lib/kernel/errors.ts';
@@ -12,6 +11,7 @@ import { apiOf, type CommandContext, type GlobalOptions, printJson } from '../co
 import { CliError, usageError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
 import { describeDisk, findProblems, formatStatus } from './cluster-status.ts';
+import { checkKeyspaces } from './keyspaces-status.ts';
 import { checkRestore } from './restore-status.ts';
 import { summarizeSecurity } from './security-status.ts';
 
@@ -240,27 +240,28 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
   const api = await apiOf(options, context);
   const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]).catch(explainDenial);
   const found = findProblems(cluster, stores);
-  const [tlsWarning, settings, { restore, problems: closures }, usage] = await Promise.all([
+  const isOtherwiseHealthy = found.length === 0;
+  const [tlsWarning, settings, { restore, problems: closures }, keyspaces] = await Promise.all([
     api.tlsWarning(),
     api.authStatus(),
-    checkRestore(api, { isOtherwiseHealthy: found.length === 0 }),
-    api.keyspaceUsage(),
+    checkRestore(api, { isOtherwiseHealthy }),
+    checkKeyspaces(api, { isOtherwiseHealthy }),
   ]);
-  const problems = [...closures, ...found];
+  const problems = [...closures, ...found, ...(keyspaces?.outages ?? [])];
   const security = settings && summarizeSecurity(settings);
-  const fullKeyspaces = usage && selectFull(usage.keyspaces);
   if (options.output === 'json') {
     printJson(terminal, {
       healthy: problems.length === 0,
       problems,
-      fullKeyspaces,
+      fullKeyspaces: keyspaces?.full,
+      keyspaceProblems: keyspaces?.problems,
       tlsWarning,
       security,
       restore,
       ...cluster,
     });
   } else {
-    const status = { cluster, stores, problems, fullKeyspaces, tlsWarning, security, restore };
+    const status = { cluster, stores, problems, keyspaces, tlsWarning, security, restore };
     terminal.out(formatStatus(status));
   }
   if (problems.length > 0) {

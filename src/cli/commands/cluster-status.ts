@@ -1,24 +1,23 @@
 // Summarizes the cluster for `mkv status` and lists every reason why it is not healthy.
 
 import type { Restore } from '../../lib/api/admin/activity.ts';
-import { type Cluster, type ListedStore, quotasOf } from '../../lib/api/admin/cluster.ts';
-import { describeFull, type FullKeyspace } from '../../lib/api/keyspace/keyspace-fullness.ts';
+import {
+  type Cluster,
+  type ListedStore,
+  quotasOf,
+  UNREACHABLE_MS,
+} from '../../lib/api/admin/cluster.ts';
 import { describeUsed, rejectsWrites } from '../../lib/kernel/cluster/disk-level.ts';
 import { counted } from '../../lib/kernel/quantity.ts';
 import { membersOf } from '../http/listed-members.ts';
 import { formatTable } from '../output/table.ts';
+import type { KeyspacesCheck } from './keyspaces-status.ts';
 import type { SecurityStatus } from './security-status.ts';
 
 /** Further corrupt replicas are only counted, because a bad disk can corrupt hundreds. */
 const CORRUPT_LISTED_MAX = 10;
 const UNREACHABLE_LISTED_MAX = 4;
-const FULL_LISTED_MAX = 10;
-/**
- * A store that is silent this long is shown as unreachable. Stores send a heartbeat every second,
- * but Prophet counts a silent one as up for ten seconds, in case it returns.
- */
-const UNREACHABLE_MS = 3_000;
-/** A shorter limit for a node whose Prophet member is unreachable too. */
+/** Replaces `UNREACHABLE_MS` for a node whose Prophet member is unreachable too. */
 const UNREACHABLE_NODE_MS = 1_500;
 
 /** Returns the problems, most important first; empty if the cluster is healthy. */
@@ -105,10 +104,11 @@ function describeClusterVersion(cluster: Cluster): string {
   return blockedBy === '' ? text : `${text}; not raised yet: ${blockedBy}`;
 }
 
-function describeHealth(problems: readonly string[], full: readonly FullKeyspace[]): string {
-  const keyspaces = `${counted(full.length, 'keyspace')} ${full.length === 1 ? 'is' : 'are'} full`;
-  if (problems.length > 0) return full.length > 0 ? `not healthy, and ${keyspaces}` : 'not healthy';
-  return full.length > 0 ? `healthy, but ${keyspaces}` : 'healthy';
+function describeHealth({ problems, keyspaces }: ClusterStatus): string {
+  if (problems.length > 0) return 'not healthy';
+  const count = new Set(keyspaces?.problems.map(({ name }) => name)).size;
+  if (count === 0) return 'healthy';
+  return `healthy, but ${counted(count, 'keyspace')} ${count === 1 ? 'needs' : 'need'} attention`;
 }
 
 /** Undefined for a cluster that serves its clients. */
@@ -124,8 +124,7 @@ export interface ClusterStatus {
   readonly cluster: Cluster;
   readonly stores: readonly ListedStore[];
   readonly problems: readonly string[];
-  /** Full keyspaces do not make the cluster unhealthy, because a tenant can fill its own. */
-  readonly fullKeyspaces?: readonly FullKeyspace[] | undefined;
+  readonly keyspaces?: KeyspacesCheck | undefined;
   /** The TLS warning of the node that responded. It does not make the cluster unhealthy. */
   readonly tlsWarning?: string | undefined;
   /** Absent if the request for it failed. */
@@ -134,17 +133,16 @@ export interface ClusterStatus {
 }
 
 export function formatStatus(status: ClusterStatus): string {
-  const { cluster, stores, problems, fullKeyspaces = [], tlsWarning, security } = status;
+  const { cluster, stores, problems, keyspaces, tlsWarning, security } = status;
   const members = membersOf(cluster).map(({ name, state }) =>
     state === 'voter' ? name : `${name} (${state})`,
   );
   const { leader } = cluster.prophet;
   const replicas = counted(cluster.maxReplicas, 'replica');
-  const full = fullKeyspaces.slice(0, FULL_LISTED_MAX).map(describeFull);
-  const warnings = [...full, ...(cluster.warnings ?? [])];
+  const warnings = [...(keyspaces?.warnings ?? []), ...(cluster.warnings ?? [])];
   const rows: [string, string][] = [
     ['Cluster', `${cluster.clusterId}, version ${cluster.version}`],
-    ['Health', describeHealth(problems, fullKeyspaces)],
+    ['Health', describeHealth(status)],
     ...problems.map((problem): [string, string] => ['', `- ${problem}`]),
     ...warnings.map((warning): [string, string] => ['', `warning: ${warning}`]),
     ['Stores', describeStores(cluster, stores)],

@@ -17,6 +17,9 @@ import {
   type Split,
   STORE,
 } from '../../lib/api/admin/cluster.ts';
+import { readKeyspaceSurvey } from '../../lib/api/keyspace/keyspace-codec.ts';
+import type { KeyspaceSurvey } from '../../lib/api/keyspace/keyspace-service.ts';
+import { type SurveyedKeyspace, surveyed } from '../../lib/api/keyspace/keyspace-state.ts';
 import { toHex, view } from '../../lib/kernel/bytes.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
 import { type JsonObject, parseObject, stringIn, stringsIn } from '../../lib/kernel/json-reader.ts';
@@ -26,6 +29,7 @@ import type { ApiRequest } from './http-attempt.ts';
 import type { HttpCaller } from './http-caller.ts';
 
 const MEMBERS = '/v1/prophet/members';
+const SURVEY = '/v1/keyspaces?partial=true';
 const POST = { method: 'POST', isIdempotent: true } as const;
 const USAGE = { keyspaces: listOf(KEYSPACE_USAGE), unreachable: stringsIn };
 const NO_RESPONSE: ReadonlySet<string> = new Set(['UNAVAILABLE', 'TIMEOUT', 'OVERLOADED']);
@@ -73,6 +77,17 @@ export class Api {
   /** Undefined after any failure, because a proxy may not expose `/v1/stats`. */
   keyspaceUsage(): Promise<JsonOf<typeof USAGE> | undefined> {
     return this.#get('/v1/stats', USAGE).catch(() => undefined);
+  }
+
+  async keyspaces(): Promise<readonly SurveyedKeyspace[]> {
+    const { body } = await this.#caller.call({ method: 'GET', path: SURVEY });
+    return await this.#withLostNodes(decodeJson(body, readKeyspaceSurvey));
+  }
+
+  /** Like `keyspaces`, but a keyspace counts as unavailable unless it responds within a second. */
+  async quickKeyspaces(): Promise<readonly SurveyedKeyspace[]> {
+    const { body } = await this.#caller.followUp(SURVEY);
+    return await this.#withLostNodes(decodeJson(body, readKeyspaceSurvey));
   }
 
   async stores(): Promise<readonly ListedStore[]> {
@@ -123,6 +138,14 @@ export class Api {
         : (['POST', `${member}/replace`] as const);
     const query = `id=${request.id}${request.force ? '&force=true' : ''}`;
     await this.#caller.call({ method, path: `${path}?${query}`, isIdempotent: true });
+  }
+
+  async #withLostNodes(survey: KeyspaceSurvey): Promise<readonly SurveyedKeyspace[]> {
+    if (survey.unavailable.length === 0) return surveyed(survey);
+    return await Promise.all([this.shards({ isLocal: false }), this.stores()]).then(
+      ([shards, stores]) => surveyed(survey, { shards, stores }),
+      () => surveyed(survey),
+    );
   }
 
   /** Reads optional data. Undefined after any failure, because a proxy may not expose the path. */

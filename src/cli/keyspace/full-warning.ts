@@ -1,11 +1,12 @@
-// Warns about a full keyspace in every command that shows or writes one.
+// Warns about a full keyspace in every command that changes or writes one.
 
-import { describeFull, selectFull } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
+import { describeState, isFull, problemsOf } from '../../lib/api/keyspace/keyspace-state.ts';
 import type { Terminal } from '../output/terminal.ts';
 
 export function warnIfFull(status: KeyspaceStatus, terminal: Terminal): void {
-  for (const one of selectFull([status])) terminal.note(`Warning: ${describeFull(one)}`);
+  for (const one of problemsOf(status).filter(isFull))
+    terminal.note(`Warning: ${describeState(one)}`);
 }
 
 /** Ignores a failure to read the status, because the import has already succeeded. */

@@ -7,11 +7,17 @@ import type { KeyspaceOwner } from '../../lib/api/admin/keyspace-owner.ts';
 import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
 import {
+  describeState,
+  problemsOf,
+  type SurveyedKeyspace,
+  stateOf,
+} from '../../lib/api/keyspace/keyspace-state.ts';
+import {
   describeOversized,
   hasRaisedLimits,
   requestLimitsOf,
 } from '../../lib/api/keyspace/request-limits.ts';
-import { counted, formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
+import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError, usageError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
@@ -138,10 +144,10 @@ async function runShow(
   const { terminal } = context;
   const { service, limit, target } = await keyspacesOf(options, context);
   const status = await service.status(name, limit());
-  warnAboutLimits(status, terminal);
-  noteReplacement(status, terminal);
+  warnAboutProblems(status, terminal);
+  const { state } = stateOf(status);
   if (options.output === 'json')
-    return printJson(terminal, { ...status, etcdctl: etcdctlCommand(status, target) });
+    return printJson(terminal, { ...status, state, etcdctl: etcdctlCommand(status, target) });
   const cells = [...statusCells(status), ...limitCells(status)];
   const lines = [
     formatTable([...STATUS_HEADS, ...LIMIT_HEADS], [cells]),
@@ -155,36 +161,28 @@ async function runShow(
 
 async function runList(options: GlobalOptions, context: CommandContext): Promise<void> {
   const { terminal } = context;
-  const { service, api, limit } = await keyspacesOf(options, context);
-  const { keyspaces, unavailable } = await service.survey(limit());
-  const report = await api.keyspaceUsage();
+  const { api } = await keyspacesOf(options, context);
+  const [all, report] = await Promise.all([api.keyspaces(), api.keyspaceUsage()]);
   if (report !== undefined && report.unreachable.length > 0)
     terminal.note(
       `Warning: the usage omits ${report.unreachable.join(', ')}, which did not respond`,
     );
-  for (const one of keyspaces) warnAboutLimits(one, terminal);
-  for (const one of keyspaces) noteReplacement(one, terminal);
-  for (const { name, reason } of unavailable)
-    terminal.note(`Warning: keyspace ${name} is unavailable: ${reason}`);
-  if (unavailable.length > 0)
-    terminal.note('Start its nodes again. If they are lost, see `mkv keyspace give-up --help`.');
-  const all = [
-    ...keyspaces,
-    ...unavailable.map((one) => ({ ...one, phase: 'unavailable' as const })),
-  ].sort((a, b) => (a.name < b.name ? -1 : 1));
+  for (const one of all) warnAboutProblems(one, terminal);
   const usage = ({ name }: KeyspaceStatus): KeyspaceUsage | undefined =>
     report && usageOf(name, report.keyspaces);
   if (options.output === 'json')
     return printJson(
       terminal,
-      all.map((one) =>
-        one.phase === 'unavailable' ? one : { ...one, ...usage(one), full: one.full },
-      ),
+      all.map((one) => ({
+        ...one,
+        state: stateOf(one).state,
+        ...(one.phase !== 'unavailable' && { ...usage(one), full: one.full }),
+      })),
     );
   const heads = [...STATUS_HEADS, ...USAGE_HEADS, ...LIMIT_HEADS, 'ETCD-AUTH'];
   const rows = all.map((one) =>
     one.phase === 'unavailable'
-      ? [one.name, one.phase, ...heads.slice(2).map(() => '')]
+      ? [one.name, stateOf(one).state, ...heads.slice(2).map(() => '')]
       : [
           ...statusCells(one),
           ...usageCells(usage(one)),
@@ -198,7 +196,7 @@ async function runList(options: GlobalOptions, context: CommandContext): Promise
 function statusCells(one: KeyspaceStatus): readonly (string | number)[] {
   return [
     one.name,
-    one.phase === 'open' && one.readOnly === true ? 'read-only' : one.phase,
+    stateOf(one).state,
     one.revision,
     one.keys,
     one.leases,
@@ -243,7 +241,8 @@ async function runSet(name: string, options: SetOptions, context: CommandContext
   }
   const { service, limit } = await keyspacesOf(options, context);
   const status = await service.configure({ name, ...settings }, limit());
-  warnAboutLimits(status, context.terminal);
+  warnIfFull(status, context.terminal);
+  warnIfOversized(status, context.terminal);
   noteClientCa(options, context.terminal);
   if (options.output === 'json') return printJson(context.terminal, status);
   const access = status.readOnly === true ? 'read-only' : 'writable';
@@ -302,16 +301,12 @@ async function askForName(name: string, terminal: Terminal): Promise<string | un
   return value?.trim();
 }
 
-function noteReplacement({ name, replacement }: KeyspaceStatus, terminal: Terminal): void {
-  if (replacement === undefined) return;
-  const loaded = `${counted(replacement.keys, 'key')} from ${replacement.source}`;
-  terminal.note(
-    `Keyspace ${name} has an unfinished replacement with ${loaded}. If its restore has stopped, run that again, or \`mkv keyspace discard ${name}\``,
-  );
+function warnAboutProblems(keyspace: SurveyedKeyspace, terminal: Terminal): void {
+  for (const one of problemsOf(keyspace)) terminal.note(`Warning: ${describeState(one)}`);
+  if (keyspace.phase !== 'unavailable') warnIfOversized(keyspace, terminal);
 }
 
-function warnAboutLimits(status: KeyspaceStatus, terminal: Terminal): void {
-  warnIfFull(status, terminal);
+function warnIfOversized(status: KeyspaceStatus, terminal: Terminal): void {
   const oversized = describeOversized(status);
   if (oversized !== undefined) terminal.note(`Warning: ${oversized}`);
 }

@@ -1,7 +1,12 @@
 // Combines the stores and Prophet's members into one list of nodes.
 
 import type { Restore } from '../../lib/api/admin/activity.ts';
-import type { Cluster, Member, Store } from '../../lib/api/admin/cluster.ts';
+import {
+  type Cluster,
+  type Member,
+  type Store,
+  UNREACHABLE_MS,
+} from '../../lib/api/admin/cluster.ts';
 
 export type NodeState = Store['state'] | 'unreachable' | 'pending' | 'unknown';
 
@@ -29,8 +34,6 @@ export interface Topology {
   readonly restore?: Restore | 'unknown' | undefined;
 }
 
-/** The same limit as in `mkv status`. Prophet itself counts a silent store as up for 10 s. */
-const UNREACHABLE_MS = 3_000;
 const NAME_ORDER = new Intl.Collator('en', { numeric: true });
 
 export function topologyOf(cluster: Cluster, stores: readonly Store[]): Topology {

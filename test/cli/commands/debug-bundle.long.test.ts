@@ -56,7 +56,7 @@ test('mkv debug bundle', async (t) => {
   });
 });
 
-test('mkv debug bundle names a keyspace that is unavailable', async (t) => {
+test('mkv debug bundle and mkv status name a keyspace that is unavailable', async (t) => {
   const nodes = await PlainNodes.prepare({ nodes: 2 });
   t.after(() => nodes.close());
   const shared = ['--initial-prophet', `node0=${nodes.peerAddress(0)}`, '--max-replicas', '1'];
@@ -70,4 +70,7 @@ test('mkv debug bundle names a keyspace that is unavailable', async (t) => {
   const archive = execFileSync(process.execPath, args, { stdio: 'pipe' });
   const { unavailable } = JSON.parse(read(archive, '/cluster/keyspaces.json'));
   assert.equal(unavailable[0].name, 'lost');
+  const { code, output } = await mkv(...endpoint, 'status');
+  assert.match(output, /keyspace lost is unavailable because node1 is unreachable: start node1/);
+  assert.equal(code, 3);
 });

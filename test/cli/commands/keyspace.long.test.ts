@@ -108,7 +108,7 @@ test('a keyspace is created, changed, listed and deleted', async () => {
   await node.ok(['keyspace', 'set', 'shop', '--retention', '90m']);
   assert.match(
     await node.ok(['keyspace', 'list']),
-    /^shop +open +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0 +1.5 MiB +128 +0% +no +off$/m,
+    /^shop +Available +1 +0 +0 +0 B +1 MiB +90 min +0\/s +[\d.]+% +0 B +0 +1.5 MiB +128 +0% +no +off$/m,
   );
   await fails(['keyspace', 'delete', 'shop'], 2, /pass --yes/);
   assert.equal((await statusOf('shop')).phase, 'open');
@@ -123,7 +123,8 @@ test('the list shows a read-only keyspace, and a replacement until it is discard
   await httpKeyspaceService({ endpoints: [node.url] }).create(request, soon());
   await node.ok(['keyspace', 'set', 'shop', '--quota', '1MiB']);
   const { out, notes } = await node.mkv(['keyspace', 'list']);
-  assert.match(out, /^shop +read-only /m);
+  assert.match(out, /^shop +ReadOnly /m);
+  assert.match(await node.ok(['status']), /warning: keyspace shop is read-only.*\n.*unfinished/);
   assert.match(notes, /unfinished replacement with 0 keys from a backup/);
   assert.match(await node.ok(['keyspace', 'discard', 'shop']), /discarded the replacement/);
   assert.match(await node.ok(['keyspace', 'discard', 'shop']), /has no unfinished replacement/);
@@ -138,12 +139,12 @@ test('the status and the keyspace commands name a full keyspace, and still succe
   await fetch(`${node.url}/v3/kv/put`, { method: 'POST', headers, body });
   const warning = /arning: keyspace shop is full because its size has reached the quota/;
   const list = await node.mkv(['keyspace', 'list']);
-  assert.match(list.out, /^shop +open .* 0% +quota +off$/m);
+  assert.match(list.out, /^shop +Full .* 0% +quota +off$/m);
   assert.match(list.notes, warning);
   assert.deepEqual((await statusOf('shop')).full, ['quota']);
   assert.match((await node.mkv(['keyspace', 'set', 'shop', '--quota', '65KiB'])).notes, warning);
   const status = await node.ok(['status']);
-  assert.match(status, /^Health: +healthy, but 1 keyspace is full$/m);
+  assert.match(status, /^Health: +healthy, but 1 keyspace needs attention$/m);
   assert.match(status, warning);
   const { healthy, fullKeyspaces } = JSON.parse(await node.ok(['status', '-o', 'json']));
   assert.deepEqual([healthy, fullKeyspaces], [true, [{ name: 'shop', full: ['quota'] }]]);

@@ -99,6 +99,13 @@ export const STORE = {
 export type ListedStore = JsonOf<typeof STORE>;
 export type Store = Complete<ListedStore> & { readonly labels: Readonly<Record<string, string>> };
 
+/** Stores send a heartbeat every second, but Prophet counts a silent one as up for ten. */
+export const UNREACHABLE_MS = 3_000;
+
+export function isUnreachable({ state, lastHeartbeatMs }: ListedStore): boolean {
+  return (state !== 'up' && state !== 'draining') || lastHeartbeatMs >= UNREACHABLE_MS;
+}
+
 /** `GET /v1/stores/{id}/safety`. */
 export const SAFETY = {
   /** Every shard on the store keeps a quorum without it, and no other store is unavailable. */

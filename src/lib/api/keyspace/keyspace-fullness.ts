@@ -46,10 +46,17 @@ export function selectFull(
   return keyspaces.flatMap(({ name, full = [] }) => (full.length > 0 ? [{ name, full }] : []));
 }
 
+/** The cause completes `The keyspace is full because`. */
+export function explainFull(full: readonly string[]): Explanation {
+  const texts = full.map((limit) => (isKnownLimit(limit) ? TEXTS[limit] : UNKNOWN));
+  return {
+    cause: texts.map(({ cause }) => cause).join(', and '),
+    remedy: [...new Set(texts.map(({ remedy }) => remedy))].join('; '),
+  };
+}
+
 /** Such as `keyspace a is full because a disk is full: delete data, ...`. */
 export function describeFull({ name, full }: FullKeyspace): string {
-  const texts = full.map((limit) => (isKnownLimit(limit) ? TEXTS[limit] : UNKNOWN));
-  const causes = texts.map(({ cause }) => cause).join(', and ');
-  const remedies = [...new Set(texts.map(({ remedy }) => remedy))].join('; ');
-  return `keyspace ${name} is full because ${causes}: ${remedies}`;
+  const { cause, remedy } = explainFull(full);
+  return `keyspace ${name} is full because ${cause}: ${remedy}`;
 }

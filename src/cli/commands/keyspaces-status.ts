@@ -1,0 +1,48 @@
+// Finds the keyspaces with problems for `mkv status`.
+
+import { type FullKeyspace, selectFull } from '../../lib/api/keyspace/keyspace-fullness.ts';
+import {
+  describeState,
+  type KeyspaceState,
+  problemsOfAll,
+} from '../../lib/api/keyspace/keyspace-state.ts';
+import { counted } from '../../lib/kernel/quantity.ts';
+import type { Api } from '../http/api.ts';
+
+export interface KeyspacesCheck {
+  readonly problems: readonly KeyspaceState[];
+  readonly full: readonly FullKeyspace[];
+  /** Only these make the cluster unhealthy: a tenant or an administrator causes the others. */
+  readonly outages: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+const LISTED_MAX = 10;
+
+/**
+ * Waits for a failover only if the verdict depends on it, so that an outage is reported soon.
+ * Undefined after any failure, because a proxy may not expose the path.
+ */
+export async function checkKeyspaces(
+  api: Api,
+  { isOtherwiseHealthy }: { readonly isOtherwiseHealthy: boolean },
+): Promise<KeyspacesCheck | undefined> {
+  const request = isOtherwiseHealthy ? api.keyspaces() : api.quickKeyspaces();
+  const keyspaces = await request.catch(() => undefined);
+  if (keyspaces === undefined) return undefined;
+  const problems = problemsOfAll(keyspaces);
+  return {
+    problems,
+    full: selectFull(keyspaces),
+    outages: listed(problems.filter(({ state }) => state === 'Unavailable')),
+    warnings: listed(problems.filter(({ state }) => state !== 'Unavailable')),
+  };
+}
+
+function listed(problems: readonly KeyspaceState[]): readonly string[] {
+  const texts = problems.slice(0, LISTED_MAX).map(describeState);
+  const more = problems.length - texts.length;
+  return more > 0
+    ? [...texts, `\`mkv keyspace list\` shows ${counted(more, 'more problem')}`]
+    : texts;
+}
