@@ -1,4 +1,4 @@
-// Reloads files every 30 s and on request. It polls, because Kubernetes updates a Secret or a
+// Reloads files every 2 s and on request. It polls, because Kubernetes updates a Secret or a
 // ConfigMap by swapping a symbolic link, which a file watcher misses.
 
 import { type Clock, every, type Timer } from '../kernel/clock.ts';
@@ -12,7 +12,8 @@ export interface ReloaderOptions {
   readonly onProblem: (reason: string) => void;
 }
 
-const RELOAD_INTERVAL_MS = 30_000;
+/** Short, because a new keyspace on Kubernetes waits for a certificate with its name. */
+const RELOAD_INTERVAL_MS = 2_000;
 
 export class Reloader {
   readonly #options: ReloaderOptions;

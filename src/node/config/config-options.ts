@@ -73,7 +73,7 @@ export const OPTIONS = {
   'tls-dir': {
     value: 'DIR',
     default: '',
-    help: 'directory with tls.crt, tls.key and ca.crt; reloaded every 30 s and at SIGHUP',
+    help: 'directory with tls.crt, tls.key and ca.crt; reloaded every 2 s and at SIGHUP',
   },
   auth: {
     default: 'false',
@@ -88,7 +88,7 @@ export const OPTIONS = {
   'service-account-keys': {
     value: 'FILE',
     default: '',
-    help: 'JSON Web Key Set that verifies the tokens of Kubernetes service accounts; reloaded every 30 s and at SIGHUP',
+    help: 'JSON Web Key Set that verifies the tokens of Kubernetes service accounts; reloaded every 2 s and at SIGHUP',
   },
   'service-account-issuer': {
     value: 'URL',

@@ -19,7 +19,7 @@ import { isExpiring, leafOf } from '../model/tls-state.ts';
 import { ownPods, type World } from '../model/world.ts';
 import { type Finding, no, yes } from './finding.ts';
 
-/** A generous limit: the kubelet updates a mount in about 90 s, and a node reloads it in 30 s. */
+/** A generous limit: the kubelet updates a mount in about 90 s. */
 const RELOAD_MS_MAX = 10 * MINUTE_MS;
 
 export function tlsStatusOf(world: TlsWorld): TlsStatus {

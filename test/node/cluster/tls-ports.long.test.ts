@@ -375,7 +375,7 @@ test('the periodic reload closes the connections of a removed authority one at a
   const peer = await startNode('require', { ...(await other.issue(URI)), ca: both });
   const closed = await openStreams(peer, node);
   await writeTlsDirectory(node.directory, good);
-  node.clock.advance(30_000);
+  node.clock.advance(2_000);
   await eventually('the files are reloaded', () => node.store.current.authorities.length === 1);
   assert.equal(closed(), 0);
   node.clock.advance(500);
