@@ -48,7 +48,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     onLost: (why) => die(`Lost the leader Lease: ${why}`),
   });
   const gauges = new StatusGauges(program.observer.metrics);
-  const queue = new WorkQueue({
+  const queue: WorkQueue = new WorkQueue({
     ...common,
     work: async (text) => {
       const key = parseKey(text);
@@ -102,6 +102,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     gauges,
     readCluster: (key) => watches.get(KINDS.cluster, key),
     observeCluster: (key) => controller.observe(key),
+    requeueCluster: (key) => queue.add(formatKey(key)),
     backedUpOf: (resource) => backups.backedUpOf(resource),
   });
   const health = new Health({ clock, observer, caches: watches.caches, lease });

@@ -2,7 +2,7 @@
 
 import { until } from '../harness/until.ts';
 import { NAME, NAMESPACE } from './database.ts';
-import { apply, type Condition, kubectl, look } from './kubernetes.ts';
+import { apply, type Condition, look } from './kubernetes.ts';
 
 /** Does not wait. */
 export async function applyKeyspace(
@@ -18,15 +18,8 @@ export async function applyKeyspace(
 /** Resolves with the elapsed milliseconds. */
 export function untilKeyspaceReady(name: string, namespace = NAMESPACE): Promise<number> {
   const path = `/apis/matrixkv.io/v1alpha1/namespaces/${namespace}/matrixkvkeyspaces/${name}`;
-  return until(
-    { what: `keyspace ${name} is ready`, withinMs: 300_000, pollMs: 3_000 },
-    async () => {
-      const { status } = await look<{ status?: { conditions?: readonly Condition[] } }>(path);
-      if (status?.conditions?.[0]?.status === 'True') return '';
-      // The kubelet updates mounted files about once a minute, and whenever their pod changes.
-      const annotation = `matrixkv.io/e2e-refresh=${Date.now()}`;
-      await kubectl('annotate', 'pods', '--all', '--overwrite', '-n', NAMESPACE, annotation);
-      return JSON.stringify(status ?? {});
-    },
-  );
+  return until({ what: `keyspace ${name} is ready`, withinMs: 300_000, pollMs: 250 }, async () => {
+    const { status } = await look<{ status?: { conditions?: readonly Condition[] } }>(path);
+    return status?.conditions?.[0]?.status === 'True' ? '' : JSON.stringify(status ?? {});
+  });
 }

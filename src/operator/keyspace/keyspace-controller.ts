@@ -18,7 +18,7 @@ import { KINDS, type KubeClient, type ObjectKey } from '../kube/kube-client.ts';
 import { formatKey, keyOf } from '../kube/object-key.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { KEYSPACE_READY } from '../metrics.ts';
-import { conditionOf, trustedDatabaseOf, type World } from '../model/world.ts';
+import { conditionOf, heldMs, trustedDatabaseOf, type World } from '../model/world.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
@@ -77,6 +77,8 @@ export interface KeyspaceControllerOptions {
   readonly readCluster: (key: ObjectKey) => Promise<MatrixKVCluster | undefined>;
   /** Returns undefined if the cluster does not exist or is being deleted. */
   readonly observeCluster: (key: ObjectKey) => Promise<World | undefined>;
+  /** Queues the cluster for a reconcile. */
+  readonly requeueCluster: (key: ObjectKey) => void;
   /** Sends no request. Returns undefined until the backups of the cluster are known. */
   readonly backedUpOf: (resource: MatrixKVKeyspace) => BackedUp | undefined;
 }
@@ -89,6 +91,9 @@ interface Context extends KeyspaceControllerOptions {
 }
 
 const REQUEUE_BUSY_MS = 10_000;
+/** The reasons that end within seconds as a rule, and whose end no watch reports. */
+const BRIEF: ReadonlySet<string> = new Set(['WaitingForNodes', 'CertificateNotIssued']);
+const REQUEUE_BRIEF_MS_MIN = 1_000;
 /** Long, because each reconcile wakes a hibernating keyspace. */
 const REQUEUE_IDLE_MS = 5 * MINUTE_MS;
 /** Very long, because Kamaji always signs for ten years and ignores the expiry of its CA. */
@@ -122,9 +127,17 @@ export async function reconcileKeyspace(
   exportReady(key, { ...options, ready, cluster });
   if (ready === undefined) return undefined;
   await writeStatus({ ready, backedUp: settle(resource, backedUp), cluster }, context);
-  if (ready.status !== 'True') return REQUEUE_BUSY_MS;
+  if (ready.status !== 'True') return retryDelayMs(ready, context);
   // A short-lived certificate must be renewed before its last sixth begins.
   return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
+}
+
+/** A brief wait is polled at a tenth of its duration, so one that is stuck slows down. */
+function retryDelayMs({ reason }: Finding, { resource, clock }: Context): number {
+  if (!BRIEF.has(reason)) return REQUEUE_BUSY_MS;
+  const before = conditionOf(resource, 'Ready');
+  const waitedMs = before?.status === 'False' ? heldMs(before, clock.wallNow()) : 0;
+  return Math.min(REQUEUE_BUSY_MS, Math.max(REQUEUE_BRIEF_MS_MIN, waitedMs / 10));
 }
 
 /** A cluster that does not allow the resource's namespace counts as missing, whatever its state. */
@@ -248,6 +261,13 @@ async function execute(
     case 'annotate-cluster': {
       const metadata = { annotations: { [KEYSPACES_ANNOTATION]: 'true' } };
       await context.kube.patch(KINDS.cluster, keyOf(cluster.cluster), { metadata });
+      return;
+    }
+    case 'reconcile-cluster':
+      return context.requeueCluster(keyOf(cluster.cluster));
+    case 'annotate-pod': {
+      const metadata = { annotations: action.annotations };
+      await context.kube.patch(KINDS.pod, keyOf(action.pod), { metadata });
       return;
     }
     case 'add-finalizer':

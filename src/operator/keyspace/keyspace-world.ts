@@ -27,8 +27,8 @@ export interface KeyspaceWorld extends KeyspaceInput {
   readonly issued: Secret | undefined;
   /** What the cluster stores for this keyspace, or why that could not be read. */
   readonly stored: Stored | Finding;
-  /** The node Secret or pod whose certificate lacks the Service's name, or '' if there is none. */
-  readonly lacksHost: string;
+  /** The node Secret or the first pod whose certificate lacks the Service's name. */
+  readonly lacksHost: { readonly kind: 'Secret' | 'pod'; readonly name: string } | undefined;
 }
 
 export interface Stored {
@@ -65,6 +65,13 @@ export type KeyspaceAction =
   | { readonly type: 'create-authority' }
   | { readonly type: 'trust'; readonly pem: string }
   | { readonly type: 'annotate-cluster' | 'add-finalizer' | 'withdraw-adoption' }
+  /** The cluster's reconcile issues the node certificate. */
+  | { readonly type: 'reconcile-cluster' }
+  | {
+      readonly type: 'annotate-pod';
+      readonly pod: KubeObject;
+      readonly annotations: Readonly<Record<string, string>>;
+    }
   | { readonly type: 'mark-stored'; readonly firstUid: string | undefined }
   | {
       readonly type: 'create' | 'configure';

@@ -47,7 +47,7 @@ export async function observeKeyspace(
   ]);
   // Later node certificates keep the name, so the check ends once the Secret is published.
   const isNew = tls !== undefined && publishedLeafOf({ ...input, secret, stored }) === undefined;
-  const lacksHost = isNew && hasService ? await findWithoutHost(input, clients) : '';
+  const lacksHost = isNew && hasService ? await findWithoutHost(input, clients) : undefined;
   return { ...input, service, secret, authoritySecret, certificate, issued, stored, lacksHost };
 }
 
@@ -78,7 +78,7 @@ async function observeStored(
 async function findWithoutHost(
   { resource, cluster }: KeyspaceInput,
   { kube, database }: Clients,
-): Promise<string> {
+): Promise<KeyspaceWorld['lacksHost']> {
   const name = secretName(cluster.cluster, 'node');
   const secret = await kube.get(KINDS.secret, { namespace: resource.metadata.namespace, name });
   const [certificate] = certificatesIn(keyPairIn(secret).cert);
@@ -86,13 +86,14 @@ async function findWithoutHost(
   const listed = cluster.tls?.keyspaceServices ?? [];
   const isListed = listed.length < KEYSPACE_SERVICES_MAX || listed.includes(objectName(resource));
   const host = isListed ? objectName(resource) : hostOf(resource);
-  if (certificate?.checkHost(host, { subject: 'never' }) === undefined) return `Secret ${name}`;
+  if (certificate?.checkHost(host, { subject: 'never' }) === undefined)
+    return { kind: 'Secret', name };
   // Check the name, not the fingerprint, because each new keyspace reissues the certificate.
   const source = trustedDatabaseOf(cluster)?.source.tls;
   const tls = source && { ...source, host };
   for (const { metadata, status } of podsOf(cluster, 'data').filter(isReady)) {
     const report = tls && (await database.report({ host: status?.podIP ?? '', tls }));
-    if (report === undefined) return `pod ${metadata.name}`;
+    if (report === undefined) return { kind: 'pod', name: metadata.name };
   }
-  return '';
+  return undefined;
 }

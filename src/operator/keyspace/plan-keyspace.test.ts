@@ -24,8 +24,9 @@ import {
   serviceOf,
   withKeyPair,
 } from './keyspace-objects.ts';
-import type { Existing, KeyspaceWorld, Stored } from './keyspace-world.ts';
+import type { Existing, KeyspaceAction, KeyspaceWorld, Stored } from './keyspace-world.ts';
 import { claimOf, mayDelete } from './ownership.ts';
+import { planHost } from './plan-host.ts';
 import { describeCappedQuota, describeOversizedKey, planKeyspace } from './plan-keyspace.ts';
 import {
   authorityUserOf,
@@ -209,7 +210,7 @@ test('a new Secret waits until clients can connect', () => {
   const cases: readonly (readonly [string, Partial<KeyspaceWorld>])[] = [
     ['ClusterVersionTooLow', { stored: no('ClusterVersionTooLow', '') }],
     ['KeyspaceNotOpen', { stored: { keyspace: { ...OPEN, phase: 'loading' }, users: [] } }],
-    ['WaitingForNodes', { lacksHost: 'pod demo-data-0' }],
+    ['WaitingForNodes', { lacksHost: { kind: 'pod', name: 'demo-data-0' } }],
     ['CertificateNotIssued', { cluster: withTls({ hasIssuer: true }) }],
   ];
   for (const [reason, change] of cases) {
@@ -217,6 +218,23 @@ test('a new Secret waits until clients can connect', () => {
     assert.equal(steps.at(-1), reason);
     assert.ok(steps.includes('write Service') && !steps.join().includes('Secret'), reason);
   }
+});
+
+test('a missing host name reconciles the cluster, and then annotates each data pod once', () => {
+  const hurried = (kind: 'Secret' | 'pod', cluster: World): readonly KeyspaceAction[] =>
+    planHost({ ...fresh(cluster), lacksHost: { kind, name: 'any' } }).actions;
+  assert.deepEqual(hurried('Secret', worldOf()), [{ type: 'reconcile-cluster' }]);
+  const pods = hurried('pod', worldOf()).map((action) => {
+    assert.equal(action.type, 'annotate-pod');
+    const { pod, annotations } = action;
+    return { ...pod, metadata: { ...pod.metadata, annotations } };
+  });
+  assert.deepEqual(
+    pods.map(({ metadata }) => metadata.name),
+    [0, 1, 2, 3].map((n) => `demo-data-${n}`),
+  );
+  assert.equal(hurried('pod', { ...worldOf(), pods, now: NOW + 1_999 }).length, 0);
+  assert.equal(hurried('pod', { ...worldOf(), pods, now: NOW + 2_000 }).length, 4);
 });
 
 test('a foreign object or a paused cluster stops every action', () => {
@@ -435,7 +453,14 @@ function fresh(cluster: World): KeyspaceWorld {
   const secrets = { secret: undefined, authoritySecret: undefined };
   const objects = { ...secrets, service: undefined, certificate: undefined };
   const stored = { keyspace: undefined, users: [] };
-  return { resource: RESOURCE, cluster, ...objects, issued: undefined, stored, lacksHost: '' };
+  return {
+    resource: RESOURCE,
+    cluster,
+    ...objects,
+    issued: undefined,
+    stored,
+    lacksHost: undefined,
+  };
 }
 
 /** A new resource in the namespace `team`, which the cluster allows with a cap of 1 GiB. */

@@ -28,6 +28,7 @@ import {
 } from './keyspace-world.ts';
 import { claimOf, describeRetained, recordsOwners } from './ownership.ts';
 import { planAuthority } from './plan-authority.ts';
+import { planHost } from './plan-host.ts';
 import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
 import {
   deletesData,
@@ -37,7 +38,6 @@ import {
   isAuthorityUser,
   isObjectOf,
   labelsOf,
-  objectName,
   STORED_IN,
   settingsOf,
 } from './resource.ts';
@@ -50,9 +50,10 @@ export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const objects = [...planService(world), ...planIssuer(world)];
   const database = 'users' in stored ? planStored(world, stored) : { actions: [], problem: stored };
   const authority = planAuthority(world, { isOpen: database.problem === undefined });
-  const others = [...objects, ...database.actions, ...authority.actions];
+  const host = database.problem === undefined ? planHost(world) : { actions: [] };
+  const others = [...objects, ...database.actions, ...authority.actions, ...host.actions];
   const secret = planSecret(world);
-  const problem = database.problem ?? authority.problem ?? secret.problem ?? describeHost(world);
+  const problem = database.problem ?? authority.problem ?? secret.problem ?? host.problem;
   // A renewal must not wait for the nodes.
   if (publishedLeafOf(world) !== undefined)
     return { actions: [...secret.actions, ...others], problem };
@@ -206,10 +207,4 @@ function cappedSettingsOf(
 function quotaCapOf({ resource, cluster }: KeyspaceWorld): number {
   if (!isCrossNamespace(resource)) return Infinity;
   return findAllowed(cluster.cluster, resource.metadata.namespace)?.quotaBytesMax ?? Infinity;
-}
-
-function describeHost({ resource, lacksHost }: KeyspaceWorld): Finding | undefined {
-  if (lacksHost === '') return undefined;
-  const message = `${lacksHost} has no certificate for ${objectName(resource)} yet, which takes about two minutes`;
-  return no('WaitingForNodes', message);
 }

@@ -3,16 +3,22 @@
 
 import assert from 'node:assert/strict';
 import { after, before, suite, type TestContext, test } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import {
   OLDEST_CLUSTER_VERSION,
   OWNER_VERSION,
 } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
-import { TestAuthority } from '../../../src/lib/tls/testing/test-authority.ts';
-import { FINALIZER, STORED_IN } from '../../../src/operator/keyspace/resource.ts';
+import { TestAuthority, writeTlsDirectory } from '../../../src/lib/tls/testing/test-authority.ts';
+import {
+  FINALIZER,
+  type MatrixKVKeyspace,
+  STORED_IN,
+} from '../../../src/operator/keyspace/resource.ts';
 import { KINDS } from '../../../src/operator/kube/kube-client.ts';
 import type { ConfigMap, Secret } from '../../../src/operator/kube/objects.ts';
+import { conditionOf } from '../../../src/operator/model/world.ts';
 import { findProgram } from '../../harness/programs.ts';
 import { type ControlPlane, Scenario } from './operator-harness.ts';
 import { nodeCertificate, untilReconciled } from './operator-tls-scenarios.ts';
@@ -38,11 +44,39 @@ suite('Access to keyspaces', { skip: kube.skip }, () => {
   });
   after(() => started?.server.close());
 
+  test('a new keyspace has its certificate mounted, and is usable once it is ready', onboard);
   test("a keyspace's authority signs its users, until it is revoked", signLikeKamaji);
   test('other namespaces get separate keyspaces, only while they are allowed', allowNamespaces);
   test('a reused name gives nobody the data or the logins of a former tenant', reuseNames);
   test('a cluster without records of owners releases too, and records them later', upgrade);
 });
+
+async function onboard(t: TestContext): Promise<void> {
+  const s = await Scenario.open(t, plane(), 'onboarding');
+  const { directory, put } = await startCluster(t, s);
+  s.isHealthReal = true;
+  let synced: unknown;
+  /** Like the kubelet between two of its periodic syncs. */
+  const mountIfChanged = async (): Promise<void> => {
+    const { annotations } = (await s.get(KINDS.pod, 'demo-data-0')).metadata;
+    if (isDeepStrictEqual(annotations, synced)) return;
+    synced = annotations;
+    await writeTlsDirectory(directory, await credentialsIn(s, 'demo-node'));
+  };
+  await mountIfChanged();
+  for (const name of ['first', 'second']) {
+    const startedAt = performance.now();
+    await s.create(KINDS.keyspace, name, { spec: { cluster: 'demo' } });
+    await s.untilEqual(async () => {
+      await mountIfChanged();
+      return conditionOf(await s.get<MatrixKVKeyspace>(KINDS.keyspace, name), 'Ready')?.status;
+    }, 'True');
+    t.diagnostic(`${name} is ready after ${Math.round(performance.now() - startedAt)} ms`);
+    const files = await credentialsIn(s, `${name}-etcd`);
+    for (const servername of [`${name}-etcd`, `${name}-etcd.onboarding.svc`])
+      assert.equal(await put({ ...files, servername }, 'key'), OK);
+  }
+}
 
 async function signLikeKamaji(t: TestContext): Promise<void> {
   const s = await Scenario.open(t, plane(), 'kamaji');

@@ -108,6 +108,8 @@ export class Scenario {
   clusterVersion = 17;
   /** The URL of a real node, which serves the requests about keyspaces and users. */
   keyspaceNode: string | undefined;
+  /** Whether that node also serves /v1/health, and so shows which certificate it has loaded. */
+  isHealthReal = false;
   /** The URL of a real `mkv backup follow`, which stands for every pod of a continuous backup. */
   follower: string | undefined;
   /** The operator watches these too. */
@@ -170,6 +172,7 @@ export class Scenario {
       database,
       readCluster: (key) => watches.get(KINDS.cluster, key),
       observeCluster: (key) => controller.observe(key),
+      requeueCluster: (key) => queue.add(formatKey(key)),
       backedUpOf: (resource) => backups.backedUpOf(resource),
     });
     let isListed = false;
@@ -331,13 +334,13 @@ export class Scenario {
   }
 
   async #respond({ pathname, search }: URL, request: Parameters<Fetch>[1]): ReturnType<Fetch> {
-    if (/^\/v1\/(keyspaces|auth|stats)/.test(pathname)) {
+    const isHealth = pathname === '/v1/health';
+    if (/^\/v1\/(keyspaces|auth|stats)/.test(pathname) || (isHealth && this.isHealthReal)) {
       if (this.keyspaceNode === undefined) throw new Error('No node responds');
       const url = `${this.keyspaceNode}${pathname}${search}`;
       const tls = url.startsWith('https:') ? request.tls : undefined;
       return httpFetch(this.#clock)(url, { ...request, tls });
     }
-    const isHealth = pathname === '/v1/health';
     const body = isHealth ? await this.#respondAsNode() : this.#respondAsProphet(pathname);
     return { status: 200, text: JSON.stringify(body) };
   }

@@ -104,7 +104,7 @@ export async function startCluster(
   };
   const exists = async (keyspace: string): Promise<boolean> =>
     (await call(admin, `/v1/keyspaces/${keyspace}`)).status === OK;
-  return { nodes, admin, call, ask, put, logIn, addLogin, exists };
+  return { nodes, directory, admin, call, ask, put, logIn, addLogin, exists };
 }
 
 export async function credentialsIn(s: Scenario, name: string): Promise<TestCredentials> {

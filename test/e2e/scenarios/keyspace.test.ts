@@ -64,11 +64,13 @@ test('Kubernetes runs on a keyspace whose leader loses its pod and volume', asyn
   });
 });
 
-/** No node restarts for it. Resolves with the elapsed milliseconds. */
+/** No node restarts for it. Resolves with the milliseconds from `kubectl apply` to Ready. */
 async function createKeyspace(): Promise<number> {
   const before = incarnationsOf(await allPods());
+  const startedAt = performance.now();
   await kubectl('apply', '-n', NAMESPACE, '-f', EXAMPLE);
-  const tookMs = await untilKeyspaceReady('tenant');
+  await untilKeyspaceReady('tenant');
+  const tookMs = performance.now() - startedAt;
   assert.deepEqual(incarnationsOf(await allPods()), before);
   return tookMs;
 }

@@ -58,7 +58,7 @@ rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters/finalizers]
     verbs: [update]
-  # The operator patches a pod only to annotate it against pruning while its StatefulSet is recreated.
+  # The operator patches a pod only to annotate it: against pruning, and to have its certificate refreshed.
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, watch, patch, delete]
