@@ -3268,7 +3268,7 @@ components:
         storeId: { $ref: '#/components/schemas/Id' }
         canRestart:
           type: boolean
-          description: The store can go offline temporarily. All its shards keep a quorum, and no other store is offline.
+          description: The store can go offline temporarily. All its shards keep a quorum, and no other store is offline. A keyspace that has had no leader for 30 s while its remaining stores ran is only a warning.
         canForget:
           type: boolean
           description: The disk of the store can be destroyed. All its shards have a quorum on other stores.

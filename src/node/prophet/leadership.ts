@@ -242,14 +242,10 @@ export class Leadership {
   }
 
   /** Why the safety check cannot be evaluated now, or '' if it can. */
-  uncertainty(now: number): string {
+  uncertainty(now: number, stuck: ReadonlySet<ShardId>): string {
     const { cluster } = this.#machine.state;
     if (!cluster.isBootstrapped) return 'the cluster has no shards yet';
-    if (
-      !this.heartbeats.isPrepared(now) ||
-      !this.heartbeats.isComplete() ||
-      this.routes().hasGap()
-    ) {
+    if (!this.heartbeats.isComplete(stuck) || this.routes().hasGap()) {
       return 'Prophet has a new leader that is waiting for shard reports';
     }
     return this.isCircuitOpen(now) ? 'too many stores are down' : '';

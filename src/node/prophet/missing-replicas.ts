@@ -1,7 +1,7 @@
 // Counts the shards that lack a working replica because of one node. While there are any, stopping
 // another node could cost a shard its quorum.
 
-import type { StoreId } from '../../lib/kernel/ids.ts';
+import type { ShardId, StoreId } from '../../lib/kernel/ids.ts';
 import { replicaOn } from '../core/shard/model/shard-meta.ts';
 import { type ClusterInfo, type ShardInfo, shardsOf } from './view/cluster-info.ts';
 import { isCaughtUp, isLive, learnersOf, votersOf } from './view/quorum.ts';
@@ -12,18 +12,20 @@ export interface NodeStores {
   readonly predecessors: readonly StoreId[];
   /** True while Prophet's leader is so new that a leaderless shard may just not have reported. */
   readonly awaitsReports?: boolean;
+  /** See `findStuckKeyspaces`. */
+  readonly stuck?: ReadonlySet<ShardId>;
 }
 
 /** Ignores shards that cannot recover by themselves, because they have no quorum to protect. */
 export function countMissingReplicas(cluster: ClusterInfo, node: NodeStores): number {
-  const { storeId, predecessors, awaitsReports = false } = node;
+  const { storeId, predecessors, awaitsReports = false, stuck } = node;
   const { shards } = cluster;
   const lagging = shardsOf(cluster, shards.heldBy(storeId)).filter((shard) =>
     shard.leader === undefined ? awaitsReports : hasLaggingVoter(cluster, shard, storeId),
   );
   const lost = predecessors
     .flatMap((id) => shardsOf(cluster, shards.heldBy(id)))
-    .filter((shard) => !hasLostQuorum(cluster, shard));
+    .filter((shard) => !hasLostQuorum(cluster, shard) && !stuck?.has(shard.meta.id));
   // A repair removes the lost voter before it promotes the learner, which may be on any store.
   const promoting = shardsOf(cluster, shards.inCondition('needs-repair')).filter(
     (shard) =>

@@ -35,6 +35,7 @@ import type { ProphetMachine } from './state/prophet-machine.ts';
 import type { StoreRecord } from './state/records.ts';
 import { checkSuccession } from './state/succession.ts';
 import { describeCluster, describeStores, descriptorOf } from './status.ts';
+import { findStuckKeyspaces } from './stuck-keyspaces.ts';
 
 /** A store counts as alive for this long after a heartbeat. It sends one every second. */
 const ALIVE_MS = 3_000;
@@ -244,20 +245,26 @@ export class Prophet {
     if (store === undefined) throw new MatrixError('NOT_FOUND', `Store ${storeId} does not exist`);
     const now = this.#options.clock.now();
     const { heartbeats } = leadership;
-    const hasContact = (id: StoreId): boolean =>
-      heartbeats.hasContact(id) && heartbeats.heartbeatAgeMs(id, now) < LIMITS.safetyTimeoutMs;
     const cluster = leadership.cluster(now);
+    const stuck = findStuckKeyspaces(cluster, leadership);
     const safety = checkSafety(cluster, {
       storeId,
-      uncertainty: leadership.uncertainty(now),
-      alive: new Set([...stores.keys()].filter(hasContact)),
+      uncertainty: leadership.uncertainty(now, stuck),
+      stuck,
+      hasAllReports: heartbeats.isComplete(),
+      alive: new Set([...stores.keys()].filter((id) => heartbeats.isAlive(id, now))),
       prophet: store.isProphetMember ? leadership.members.votersBeside(store.name) : undefined,
     });
     const predecessors = [...stores.values()]
       .filter(({ id, name }) => name === store.name && cluster.stores.get(id)?.isReplaced)
       .map(({ id }) => id);
     const awaitsReports = heartbeats.ageMs(now) < LIMITS.safetyTimeoutMs;
-    const missingReplicas = countMissingReplicas(cluster, { storeId, predecessors, awaitsReports });
+    const missingReplicas = countMissingReplicas(cluster, {
+      storeId,
+      predecessors,
+      awaitsReports,
+      stuck,
+    });
     return { ...safety, ...(missingReplicas > 0 && { missingReplicas }) };
   }
 

@@ -11,7 +11,8 @@ const GIVEN_UP = { liveness: 'down', isReachable: false, isReplaced: true } as c
 
 function evaluate(world: World, storeId: number, changes: Partial<SafetyQuery> = {}) {
   const alive = new Set([...world.stores.values()].flatMap((one) => (isUp(one) ? one.id : [])));
-  const question = { storeId, uncertainty: '', alive, prophet: undefined, ...changes };
+  const known = { uncertainty: '', stuck: new Set<number>(), hasAllReports: true };
+  const question = { storeId, ...known, alive, prophet: undefined, ...changes };
   return checkSafety(world.view(), question);
 }
 
@@ -86,6 +87,23 @@ describe('a store', () => {
     const world = worldOf(3, [[1, 2, 3]]);
     world.leaders.delete(1);
     assert.deepEqual(verdict(world, 3), ['', 'shard 1 has no leader']);
+  });
+
+  test('can be restarted despite a stuck keyspace, but is not forgotten if it may hold it', () => {
+    const world = worldOf(4, [
+      [1, 2, 3],
+      [1, 2, 4],
+    ]);
+    world.leaders.delete(1);
+    const stuck = new Set([1]);
+    assert.deepEqual(verdict(world, 3, { stuck }), ['restart', 'shard 1 has no leader']);
+    assert.equal(verdict(world, 4, { stuck })[0], 'restart and forget');
+    assert.equal(verdict(world, 4, { stuck, hasAllReports: false })[0], 'restart');
+    world.pending.add(204);
+    assert.deepEqual(verdict(world, 2, { stuck }).slice(0, 2), [
+      '',
+      'shard 2 would have 1 of 3 voters',
+    ]);
   });
 
   test('that holds the only replicas can be restarted with a warning, but never forgotten', () => {

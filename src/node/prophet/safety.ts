@@ -3,7 +3,8 @@
 // wait until the store serves again and repeat the check before the next store. A positive result
 // must never cost a quorum, so any uncertainty yields a negative result with a reason.
 
-import type { StoreId } from '../../lib/kernel/ids.ts';
+import { keyspaceOf } from '../../lib/api/keyspace/keyspace-name.ts';
+import type { ShardId, StoreId } from '../../lib/kernel/ids.ts';
 import { replicaOn } from '../core/shard/model/shard-meta.ts';
 import type { MemberHealth, SafetyResponse } from './protocol.ts';
 import { type ClusterInfo, type ShardInfo, type StoreInfo, shardsOf } from './view/cluster-info.ts';
@@ -13,6 +14,10 @@ export interface SafetyQuery {
   readonly storeId: StoreId;
   /** Why Prophet's leader cannot evaluate the check yet, or '' if it can. */
   readonly uncertainty: string;
+  /** See `findStuckKeyspaces`. They block no restart, because that keeps their replicas. */
+  readonly stuck: ReadonlySet<ShardId>;
+  /** False while a stuck keyspace has not reported, so that it may have a replica on any store. */
+  readonly hasAllReports: boolean;
   /** The stores that sent a heartbeat in the last few seconds. */
   readonly alive: ReadonlySet<StoreId>;
   /** The other Prophet members as seen by the leader, if the store's node is also a member. */
@@ -48,6 +53,10 @@ export function checkSafety(cluster: ClusterInfo, query: SafetyQuery): SafetyRes
     const text = 'the disk cannot be discarded until its Prophet member is removed';
     forget.push({ blockers: [text], warnings: [] });
   }
+  if (!query.hasAllReports) {
+    const text = 'the disk cannot be discarded while a keyspace has not reported its replicas';
+    forget.push({ blockers: [text], warnings: [] });
+  }
   const findings = [...restart, ...forget];
   return {
     canRestart: restart.every(({ blockers }) => blockers.length === 0),
@@ -77,11 +86,11 @@ function checkOtherStores(cluster: ClusterInfo, { storeId, alive }: SafetyQuery)
 /** Counts only current voters, not learners that are about to be promoted. */
 function checkShardQuorums(
   cluster: ClusterInfo,
-  { storeId, alive }: SafetyQuery,
+  { storeId, alive, stuck }: SafetyQuery,
   { isPermanent }: { readonly isPermanent: boolean },
 ): Findings {
   const atRisk: string[] = [];
-  const alone: string[] = [];
+  const tolerated: string[] = [];
   const held = [...cluster.shards.heldBy(storeId)].sort((a, b) => a - b);
   for (const shard of shardsOf(cluster, held)) {
     const replica = replicaOn(shard.meta, storeId);
@@ -89,16 +98,18 @@ function checkShardQuorums(
     const { id } = shard.meta;
     const voters = votersOf(shard);
     const left = countHealthy(cluster, shard, alive, storeId);
-    if (shard.leader === undefined) atRisk.push(`shard ${id} has no leader`);
+    if (stuck.has(id) && !isPermanent) {
+      tolerated.push(`keyspace ${keyspaceOf(shard.meta)} stays without a leader`);
+    } else if (shard.leader === undefined) atRisk.push(`shard ${id} has no leader`);
     else if (left > voters.length / 2) continue;
     else if (voters.length === 1 && cluster.maxReplicas === 1 && !isPermanent) {
-      alone.push(
+      tolerated.push(
         `shard ${id} has no other replica: its keys are unavailable while the store is down`,
       );
     } else atRisk.push(`shard ${id} would have ${left} of ${voters.length} voters`);
   }
   const asIs = (text: string): string => text;
-  return { blockers: listed(atRisk, asIs), warnings: listed(alone, asIs) };
+  return { blockers: listed(atRisk, asIs), warnings: listed(tolerated, asIs) };
 }
 
 /** Counts the voters on other stores that are responsive and caught up. */

@@ -36,6 +36,8 @@ import { reasonToRecreate } from './recreate-stuck-pods.ts';
 
 /** A restarted node must stay up this long before the next one is restarted. */
 const SETTLED_MS = 5_000;
+/** How long a rollout waits for shards to elect a leader. */
+const OUTAGE_WAIT_MS = 60_000;
 
 export function rollOutProphet(world: World): Move | undefined {
   return rollOut(world, 'prophet');
@@ -106,8 +108,26 @@ function describeBlocker(world: World, component: Component, next: Pod): string 
     return `the PVC of pod ${name} is being deleted, so a restart would delete its volume`;
   }
   return component === 'data'
-    ? describeDataBlocker(database, name)
+    ? describeDataBlocker(withoutLastingOutage(world, database), name)
     : describeMemberBlocker(world, name);
+}
+
+/**
+ * Leaves out the shards that stay without a leader, and the replaced stores that they keep from
+ * being removed. Prophet then decides alone, and lets a restart pass only such keyspaces.
+ */
+function withoutLastingOutage(world: World, database: DatabaseView): DatabaseView {
+  const available = conditionOf(world.cluster, 'Available');
+  const isLasting =
+    available?.reason === 'ShardsUnavailable' && heldMs(available, world.now) >= OUTAGE_WAIT_MS;
+  if (!isLasting) return database;
+  const { stores, shardsUnderReplicated, shardsWithoutLeader } = database;
+  return {
+    ...database,
+    stores: stores.filter(({ address }) => address !== ''),
+    shardsUnderReplicated: Math.max(0, shardsUnderReplicated - shardsWithoutLeader),
+    shardsWithoutLeader: 0,
+  };
 }
 
 /** Two voters have no majority without either one, and occur only during a membership change. */

@@ -66,6 +66,11 @@ export class CatalogLeader {
     return { keyspaces };
   }
 
+  /** Whether a replica of the shard has reported a leader since that time. */
+  wasLedSince(shardId: ShardId, time: number): boolean {
+    return (this.#ledAt.get(shardId) ?? Number.NEGATIVE_INFINITY) >= time;
+  }
+
   /** Returns the shard that holds the keyspace's key, and creates one if the key is free. */
   async place(
     { name, lostStoreIds }: protocol.PlaceKeyspaceRequest,

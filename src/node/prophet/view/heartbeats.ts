@@ -88,6 +88,8 @@ export class Heartbeats {
   quotaBytes = 0;
   readonly #options: HeartbeatsOptions;
   readonly #contactAt = new Map<StoreId, number>();
+  /** When each store's unbroken series of heartbeats began. */
+  readonly #contactSince = new Map<StoreId, number>();
   /** How long this leader has stalled in all, and that total at each store's last contact. */
   #stalledMs = 0;
   readonly #stalledMsAtContact = new Map<StoreId, number>();
@@ -111,6 +113,7 @@ export class Heartbeats {
 
   /** Marks a store as up when it registers, before it has sent any statistics. */
   noteStore(storeId: StoreId, now: number): void {
+    if (!this.isAlive(storeId, now)) this.#contactSince.set(storeId, now);
     this.#contactAt.set(storeId, now);
     this.#stalledMsAtContact.set(storeId, this.#stalledMs);
   }
@@ -256,6 +259,16 @@ export class Heartbeats {
     return this.#contactAt.has(storeId);
   }
 
+  /** True if the store has sent a heartbeat in the last few seconds. */
+  isAlive(storeId: StoreId, now: number): boolean {
+    return this.hasContact(storeId) && this.heartbeatAgeMs(storeId, now) < LIMITS.safetyTimeoutMs;
+  }
+
+  /** How long the store has been alive without a break, or 0 if it is not. */
+  contactMs(storeId: StoreId, now: number): number {
+    return this.isAlive(storeId, now) ? now - (this.#contactSince.get(storeId) ?? now) : 0;
+  }
+
   /** How long this leader has been receiving heartbeats. */
   ageMs(now: number): number {
     return now - this.#options.startedAt;
@@ -294,9 +307,10 @@ export class Heartbeats {
     return this.#isPrepared;
   }
 
-  /** True if every persisted shard has reported in this term. */
-  isComplete(): boolean {
-    return this.#countReported() === this.#options.shards.size;
+  /** True if every persisted shard has reported in this term, except maybe the `excused` ones. */
+  isComplete(excused: Iterable<ShardId> = []): boolean {
+    const silent = [...excused].filter((id) => !this.#statuses.has(id));
+    return this.#countReported() + silent.length === this.#options.shards.size;
   }
 
   /** The persisted shards that have reported, or never will. */
