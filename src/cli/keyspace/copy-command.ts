@@ -12,6 +12,7 @@ import { CliError, usageError } from '../exit-codes.ts';
 import { millisecondsIn } from '../lifetime-options.ts';
 import { Progress, type ProgressState } from '../output/progress.ts';
 import type { EtcdOptions } from './copy/etcd-target.ts';
+import { toKeyPrefix } from './copy/key-prefix.ts';
 import { MoveDialog } from './copy/move/move-dialog.ts';
 import { warnAfterImport } from './full-warning.ts';
 import {
@@ -30,9 +31,12 @@ if it is not, the command prints how to prepare it.
 With --follow, the writers go on until the command is ready. It then ends when the source is a
 read-only keyspace, or when you have stopped the writers of an etcd and typed "stopped".
 
+With --prefix, it copies one customer of a shared etcd: those keys, their leases, and no users. Only
+the writers of that prefix must stop.
+
 Examples:
   mkv keyspace copy shop --from http://10.0.0.1:2379
-  mkv keyspace copy shop --from snapshot.db
+  mkv keyspace copy shop --from snapshot.db --prefix /shop/
   mkv keyspace copy shop --from http://10.0.0.1:2379 --follow
   mkv keyspace copy shop --from http://old-cluster:8080 --from-keyspace shop --follow
   mkv keyspace copy shop --to https://10.0.0.1:2379 --etcd-cacert ca.crt`;
@@ -62,6 +66,7 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
       new Option('--to <url>', 'fill the empty etcd at this client address').conflicts([
         'from',
         'fromKeyspace',
+        'prefix',
         'skipHashCheck',
         'quota',
         'retention',
@@ -72,6 +77,11 @@ export function addCopyCommand(keyspace: Command, context: CommandContext): void
     .option(
       '--from-keyspace <name>',
       'the keyspace to read, if --from is a node of another cluster',
+    )
+    .option(
+      '--prefix <prefix>',
+      'copy only the keys under this prefix, such as /shop/',
+      toKeyPrefix,
     )
     .option('--skip-users', 'leave out the users and roles, so that they do not protect the target')
     .option('--skip-hash-check', "accept a member's db file, which may be corrupt or lack writes")
@@ -112,7 +122,9 @@ async function runCopy(name: string, options: CopyOptions, context: CommandConte
   const keyspaces = await keyspacesOf(options, context);
   const { authEnabled: isClusterProtected } = await (await authApiOf(options, context)).whoami();
   const isImport = options.from !== undefined;
-  const source = { keyspace: isImport ? options.fromKeyspace : name, quietFor: options.quietFor };
+  // A shared keyspace must not be made read-only for one of its customers.
+  const whole = options.prefix === undefined ? options.fromKeyspace : undefined;
+  const source = { keyspace: isImport ? whole : name, quietFor: options.quietFor };
   using move = options.follow ? new MoveDialog(terminal, source) : undefined;
   using progress = move ? undefined : new Progress(terminal, { label: 'Copying', unit: 'keys' });
   let hasBegun = false;

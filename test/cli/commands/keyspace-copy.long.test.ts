@@ -232,3 +232,24 @@ test('a copy does not start ahead of the clock, from which a restore continues',
   const { revision } = await rig.status();
   assert.ok(revision > revisionFloorAt(now) && revision < revisionFloorAt(now + 60_000));
 });
+
+test('a copy of a prefix outlasts the writes and compactions of the other customers', async () => {
+  const scenario = async (): Promise<void> => {
+    await prepare('from');
+    const own = (await contentOf('etcd')).filter((one) => one.startsWith('key/'));
+    const hook: Hook = async (call) => {
+      const { header } = await put('etcd', ['key', 'key0', 'keys/1'], 'foreign');
+      await begin(
+        KV.methods.compact,
+        { revision: must(header, '').revision },
+        { keyspace: 'etcd' },
+      );
+      return await call();
+    };
+    const etcd = etcdSource(simulatedEtcd(rig, { keyspace: () => 'etcd', hook, prefix: 'key/' }));
+    const job = { name: 'k', etcd, clock, random, onProgress() {}, warn() {} };
+    await copyFromEtcd({ ...job, keyspaces: { service: keyspaces, limit } }, {});
+    assert.deepEqual(await contentOf('k'), own);
+  };
+  await cluster.settle(scenario());
+});

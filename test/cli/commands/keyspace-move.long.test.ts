@@ -65,11 +65,14 @@ async function prepare(direction: Direction, lead = 1e9): Promise<void> {
   await Promise.all(Array.from({ length: 90 }, (_, at) => put(`key/${10 + at}`)));
 }
 
-function startMove(direction: Direction, { hook = ((call) => call()) as Hook, quietMs = 1e9 }) {
+function startMove(
+  direction: Direction,
+  { hook = ((call) => call()) as Hook, quietMs = 1e9, prefix = undefined as string | undefined },
+) {
   const writers: Writers = { areStopped: false, quietMs };
   const notes: string[] = [];
   const state = { readies: 0, isOver: false };
-  const etcdOf = (name: string) => simulatedEtcd(rig, { keyspace: () => name, hook });
+  const etcdOf = (name: string) => simulatedEtcd(rig, { keyspace: () => name, hook, prefix });
   const [name, etcd] =
     direction === 'from' ? ['target', etcdOf('source')] : ['source', etcdOf('target')];
   const job = {
@@ -195,6 +198,32 @@ for (const direction of ['from', 'to'] as const) {
     await assert.rejects(run(startMove(direction, { hook }).ended), /1 key differed/);
   });
 }
+
+test('a move of a prefix takes nothing of the other customers, and ends while they write', async () => {
+  await run(prepare('from').then(() => Promise.all([grant(8n, 600), grant(9n, 600)])));
+  const methods = new Set<string>();
+  const hook: Hook = (call, method) => {
+    methods.add(method);
+    return call();
+  };
+  await run(put('k/first', 8n).then(() => put('k/deleted')));
+  const move = startMove('from', { hook, prefix: 'k/' });
+  const others = (async () => {
+    for (; !move.state.isOver; await sleep(clock, 50)) await writeAtRandom();
+  })();
+  await run(move.untilReady().then(() => put('k/second', 9n)));
+  await run(begin(KV.methods.deleteRange, { key: utf8('k/deleted') }, SOURCE));
+  await run(move.untilReady().then(() => sleep(clock, 5000)));
+  for (; !move.state.isOver; await run(sleep(clock, 1000))) move.writers.areStopped = true;
+  const { revision } = await run(others.then(() => move.ended));
+  const { keys } = await run(contentOf('source', 'from'));
+  assert.deepEqual(await run(contentOf('target', 'from')), {
+    keys: keys.filter((one) => one.startsWith('k/')),
+    leases: ['8 600', '9 600'],
+  });
+  assert.ok((await run(statusOf('target'))).compactedRevision > revision + 2 ** 17);
+  assert.ok(!methods.has('DeleteRange'));
+});
 
 test('a confirmation does not outlast an outage, after which the writers may run again', async () => {
   await run(prepare('from'));

@@ -32,7 +32,7 @@ export function hookedService({ cluster }: Rig, hook: Hook): KeyspaceService {
 
 export function simulatedEtcd(
   rig: Rig,
-  { keyspace, hook }: { readonly keyspace: () => string; readonly hook: Hook },
+  { keyspace, hook, prefix }: { keyspace: () => string; hook: Hook; prefix?: string | undefined },
 ): EtcdClient {
   const { clock } = rig.cluster.member('n4');
   const send = async (method: never, request: never): Promise<object> => {
@@ -62,6 +62,6 @@ export function simulatedEtcd(
     },
     close() {},
   };
-  const target = { address: 'etcd:2379', secureContext: undefined, user: undefined };
+  const target = { address: 'etcd:2379', secureContext: undefined, user: undefined, prefix };
   return new EtcdClient(target, 30_000, channel);
 }

@@ -24,7 +24,7 @@ interface Route {
   read(): Promise<Uint8Array>;
   /** Returns why the target cannot accept these users and roles, or undefined if it can. */
   findObstacle?(auth: KeyspaceAuth): Promise<string | undefined>;
-  /** Whether the source is in a cluster that requires credentials, and the target requires none. */
+  /** Whether users that the copy lacks protect the source, and the target requires no login. */
   losesClusterUsers(): Promise<boolean>;
 }
 
@@ -60,7 +60,9 @@ export class CarriedUsers {
       (read.length > 0 ? await route.findObstacle?.(auth) : undefined);
     if (obstacle !== undefined) throw cannotCopy(obstacle);
     if (!auth.enabled && (await route.losesClusterUsers()))
-      throw cannotCopy("the source's cluster has them, and the target requires no credentials");
+      throw cannotCopy(
+        "they belong to the source's cluster, and the target requires no credentials",
+      );
     [this.encoded, this.#isChecked] = [read, true];
   }
 }

@@ -11,7 +11,7 @@ import {
 import { HASH_COST_MAX } from '../../../lib/api/keyspace/password-hash.ts';
 import { raisedLimitsOf, requestLimitsOf } from '../../../lib/api/keyspace/request-limits.ts';
 import { aboveLostRevisions, revisionFloorAt } from '../../../lib/api/kv/version-floor.ts';
-import { toHex } from '../../../lib/kernel/bytes.ts';
+import { EMPTY, toHex } from '../../../lib/kernel/bytes.ts';
 import { type Clock, sleep } from '../../../lib/kernel/clock.ts';
 import { hasCode, MatrixError } from '../../../lib/kernel/errors.ts';
 import { formatSize } from '../../../lib/kernel/quantity.ts';
@@ -80,12 +80,14 @@ export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>)
   const { service, limit } = copy.keyspaces;
   const users = new CarriedUsers(copy, {
     hashCostMax: HASH_COST_MAX,
-    read: () => etcd.users(),
+    read: async () => (etcd.prefix === undefined ? await etcd.users() : EMPTY),
     losesClusterUsers: async () => copy.isClusterProtected === false && (await etcd.checksLogins()),
   });
   // Read the users first: their snapshot may take so long that the summary's revision is compacted.
   await users.refresh();
   const summary = await etcd.summary();
+  if (etcd.prefix !== undefined && summary.keys === 0)
+    throw new MatrixError('NOT_FOUND', `${etcd.description} has no key under ${etcd.prefix}`);
   const prefix = `${summary.origin} at revision `;
   const unfinished = await discardUnfinished(copy, prefix);
   // Keep the first attempt's revision, so that a retry detects writers that were not stopped.

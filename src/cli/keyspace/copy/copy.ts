@@ -43,6 +43,8 @@ export interface Server {
 /** The source of an import: a running etcd, or its snapshot or database file. */
 export interface ImportSource {
   readonly description: string;
+  /** Set if the source has only these keys and their leases. Its users are not the customer's. */
+  readonly prefix: string | undefined;
   summary(): Promise<SourceSummary>;
   /** Warns of what the source's clients may need, but a keyspace with these limits rejects. */
   warnings(keyspace: RequestLimits & { readonly name: string }): Promise<readonly string[]>;

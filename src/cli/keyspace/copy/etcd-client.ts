@@ -29,9 +29,16 @@ import {
 } from '../../../lib/wire/grpc/unary-channel.ts';
 import { headersFor } from '../../../node/features/etcd/select-keyspace.ts';
 import { CliError } from '../../exit-codes.ts';
-import { type RangeQuery, RESPONSE_BYTES_MAX, rangePages, ZERO } from '../range-pages.ts';
+import {
+  etcdRangeOf,
+  type RangeQuery,
+  RESPONSE_BYTES_MAX,
+  rangePages,
+  ZERO,
+} from '../range-pages.ts';
 import type { Page, Server, SourceSummary } from './copy.ts';
 import { type EtcdTarget, etcdctlFlagsOf, type Login } from './etcd-target.ts';
+import { originOf, rangeOf } from './key-prefix.ts';
 
 export type EtcdChannel = Pick<UnaryChannel, 'call' | 'stream' | 'close'>;
 export type EtcdWatch = Omit<CallStream<never, WatchResponse>, 'send' | 'end'>;
@@ -53,7 +60,11 @@ const NOT_LOGGED_IN = /invalid auth token|user name is empty/;
 const WRONG_LOGIN = /authentication failed/;
 
 export class EtcdClient implements Server, Disposable {
+  /** The keys that its reads return. */
+  readonly range: KeyRange;
   readonly #target: EtcdTarget;
+  /** The key of reads that only probe. A customer's own user may read it. */
+  readonly #firstKey: Uint8Array;
   readonly #timeoutMs: number;
   readonly #channel: EtcdChannel;
   readonly #clock = new SystemClock();
@@ -63,7 +74,9 @@ export class EtcdClient implements Server, Disposable {
 
   /** The timeout applies to each call. */
   constructor(target: EtcdTarget, timeoutMs: number, channel = channelTo(target)) {
+    this.range = rangeOf(target.prefix);
     this.#target = target;
+    this.#firstKey = etcdRangeOf(this.range).key;
     this.#timeoutMs = timeoutMs;
     this.#channel = channel;
     this.#logins = target.user === undefined ? [] : [target.user];
@@ -72,6 +85,10 @@ export class EtcdClient implements Server, Disposable {
   get description(): string {
     const { keyspace, address } = this.#target;
     return `${keyspace === undefined ? 'The etcd' : `Keyspace ${keyspace}`} at ${address}`;
+  }
+
+  get prefix(): string | undefined {
+    return this.#target.prefix;
   }
 
   get hasCertificate(): boolean {
@@ -97,24 +114,28 @@ export class EtcdClient implements Server, Disposable {
   }
 
   async summary(): Promise<SourceSummary> {
-    const request = { key: ZERO, rangeEnd: ZERO, countOnly: true };
+    const request = { ...etcdRangeOf(this.range), countOnly: true };
     const { header, count } = await this.#call(KV, KV.methods.range, request);
-    const origin = `etcd ${(header?.clusterId ?? 0n).toString(16)}`;
+    const origin = originOf(`etcd ${(header?.clusterId ?? 0n).toString(16)}`, this.prefix);
     return { origin, revision: header?.revision ?? 0, keys: count };
   }
 
-  /** Reads the newest revision unless one is given. Fails with HISTORY_GONE if it is compacted. */
+  /**
+   * Reads the newest revision unless one is given. Fails with HISTORY_GONE if it is compacted. A
+   * prefix is read like `newestPages`, because the other customers keep writing and compacting.
+   */
   pages(revision = 0): AsyncGenerator<Page> {
-    return this.#pages({ revision });
+    return this.prefix === undefined ? this.#pages({ revision }) : this.newestPages();
   }
 
   /** Like `pages`, but reads each page at the newest revision. */
-  newestPages(range?: KeyRange): AsyncGenerator<Page> {
+  newestPages(range = this.range): AsyncGenerator<Page> {
     return this.#pages({ ...range, followsWrites: true });
   }
 
   async revision(): Promise<number> {
-    const { header } = await this.#call(KV, KV.methods.range, { key: ZERO, countOnly: true });
+    const request = { key: this.#firstKey, countOnly: true };
+    const { header } = await this.#call(KV, KV.methods.range, request);
     return header?.revision ?? 0;
   }
 
@@ -128,7 +149,7 @@ export class EtcdClient implements Server, Disposable {
     return (await reading.catch(ignore('HISTORY_GONE'))) !== undefined;
   }
 
-  /** Watches all keys. */
+  /** Watches all keys, even with a prefix, because only then does a gap show a lost change. */
   watch(startRevision: number): Promise<EtcdWatch> {
     const method = Watch.methods.watch;
     // etcd 3.4 reports an outdated token of a watch as a missing permission.
@@ -152,15 +173,22 @@ export class EtcdClient implements Server, Disposable {
   }
 
   /** Probes by deleting an empty range, which changes nothing. Only a keyspace can be read-only. */
-  isReadOnly(): Promise<boolean> {
-    return this.#call(KV, KV.methods.deleteRange, { key: PROBED_KEY, rangeEnd: PROBED_KEY }).then(
+  async isReadOnly(): Promise<boolean> {
+    // The probe goes through the log, and a shared etcd never stops for one customer.
+    if (this.prefix !== undefined) return false;
+    return await this.#call(KV, KV.methods.deleteRange, {
+      key: PROBED_KEY,
+      rangeEnd: PROBED_KEY,
+    }).then(
       () => false,
       (error: unknown) =>
         hasCode(error, 'PRECONDITION_FAILED') && /is read-only/.test(messageOf(error)),
     );
   }
 
-  async leases(): Promise<readonly KeyspaceLease[]> {
+  /** With a prefix, it lists only those of `used`, because only its keys show who has a lease. */
+  async leases(used: Iterable<bigint> = []): Promise<readonly KeyspaceLease[]> {
+    if (this.prefix !== undefined) return await this.findLeases([...used]);
     const { leases } = await this.#call(Lease, Lease.methods.leaseLeases, {});
     return await this.findLeases(leases.map(({ ID }) => ID));
   }
@@ -241,7 +269,7 @@ export class EtcdClient implements Server, Disposable {
 
   /** Tests `--max-txn-ops` with a transaction that only compares. */
   allowsOperations(count: number): Promise<boolean> {
-    const compare = Array.from({ length: count }, () => ({ key: ZERO }));
+    const compare = Array.from({ length: count }, () => ({ key: this.#firstKey }));
     return this.#call(KV, KV.methods.txn, { compare }).then(
       () => true,
       (error: unknown) => {

@@ -9,6 +9,7 @@ import { checksLogins, usersReaderOf } from './etcd-users.ts';
 export function etcdSource(etcd: EtcdClient): ImportSource {
   return {
     description: etcd.description,
+    prefix: etcd.prefix,
     summary: () => etcd.summary(),
     warnings: (keyspace) => findHigherLimits(etcd, keyspace),
     content: (revision) => contentOf(etcd, revision),

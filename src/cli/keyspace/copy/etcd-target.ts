@@ -17,6 +17,7 @@ import { addressOf } from '../keyspace-connection.ts';
 
 export interface EtcdOptions {
   readonly fromKeyspace?: string;
+  readonly prefix?: string;
   readonly etcdCacert?: string;
   readonly etcdCert?: string;
   readonly etcdKey?: string;
@@ -38,6 +39,8 @@ export interface EtcdTarget {
   readonly options?: EtcdOptions;
   /** The keyspace to select if the address is a MatrixKV node. */
   readonly keyspace?: string | undefined;
+  /** Set if only these keys are the source, because the others belong to other customers. */
+  readonly prefix?: string | undefined;
   /** A MatrixKV token, which is sent instead of authenticating as `user`. */
   readonly token?: Current<string> | undefined;
 }
@@ -62,6 +65,7 @@ export async function etcdTargetOf(url: string, options: EtcdOptions): Promise<E
     user: await readUser(options),
     options,
     keyspace: options.fromKeyspace && checkKeyspaceName(options.fromKeyspace),
+    prefix: options.prefix,
   };
 }
 

@@ -44,7 +44,12 @@ export function authStatusOf(etcd: EtcdClient): Promise<AuthStatusResponse | und
 
 /** Whether the server checks logins, with etcd's users or with those of a MatrixKV cluster. */
 export async function checksLogins(etcd: EtcdClient): Promise<boolean> {
-  return (await etcd.isLoggedIn()) || (await authStatusOf(etcd))?.enabled === true;
+  try {
+    return (await etcd.isLoggedIn()) || (await authStatusOf(etcd))?.enabled === true;
+  } catch (error) {
+    if (isDenied(error)) return true;
+    throw error;
+  }
 }
 
 async function download(etcd: EtcdClient): Promise<Uint8Array> {

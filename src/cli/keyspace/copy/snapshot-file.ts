@@ -2,15 +2,27 @@
 
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { batchesOf, sizeOf } from '../../../lib/api/keyspace/batches.ts';
-import type { KeyspaceContent, KeyspaceKey } from '../../../lib/api/keyspace/keyspace-service.ts';
+import type {
+  KeyspaceContent,
+  KeyspaceKey,
+  KeyspaceLease,
+} from '../../../lib/api/keyspace/keyspace-service.ts';
 import { truncated } from '../../../lib/etcd-snapshot/bbolt-reader.ts';
 import { EtcdSnapshotReader } from '../../../lib/etcd-snapshot/snapshot-reader.ts';
 import { DecodeError } from '../../../lib/kernel/byte-codec.ts';
+import { type KeyRange, rangeContains } from '../../../lib/kernel/bytes.ts';
 import { messageOf } from '../../../lib/kernel/error-text.ts';
+import { KeyspaceAuth } from '../../../lib/wire/gen/matrixkv/v1/keyspace_pb.ts';
 import { collectBuffersEarly } from '../../../node/core/storage/buffer-garbage.ts';
 import { type CliError, usageError } from '../../exit-codes.ts';
 import { SKIP_USERS_ADVICE } from './carried-users.ts';
 import type { ImportSource, SourceSummary } from './copy.ts';
+import { originOf, rangeOf } from './key-prefix.ts';
+
+interface FileOptions {
+  readonly skipHashCheck?: boolean;
+  readonly prefix?: string;
+}
 
 const PAGE = { itemsMax: 1000, bytesMax: 1024 * 1024 };
 const NOT_A_FILE =
@@ -20,16 +32,21 @@ const NO_HASH =
   "it has no hash: a member's db file may have corrupt values, and lacks the last writes unless the member was stopped gracefully. Use `etcdctl snapshot save`, or pass --skip-hash-check";
 
 export class EtcdSnapshotFile implements ImportSource, Disposable {
+  readonly prefix: string | undefined;
+  readonly #range: KeyRange;
   readonly #path: string;
   readonly #descriptor: number;
   readonly #stats: Stats;
   readonly #reader: EtcdSnapshotReader;
   readonly #leaseIds: ReadonlySet<bigint>;
+  readonly #usedLeaseIds = new Set<bigint>();
   readonly #size = { sizeBytes: 0, keyBytes: 0 };
   #keys = 0;
 
   /** Reads the whole file once, so that a copy of a corrupt one creates nothing. */
-  constructor(path: string, { skipHashCheck }: { readonly skipHashCheck?: boolean }) {
+  constructor(path: string, { skipHashCheck, prefix }: FileOptions) {
+    this.prefix = prefix;
+    this.#range = rangeOf(prefix);
     this.#path = path;
     try {
       // Opening a named pipe would otherwise wait for a writer.
@@ -57,7 +74,7 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
 
   summary(): Promise<SourceSummary> {
     const { hash, revision } = this.#reader;
-    const origin = `etcd file ${hash.slice(0, 16)}`;
+    const origin = originOf(`etcd file ${hash.slice(0, 16)}`, this.prefix);
     return Promise.resolve({ origin, revision, keys: this.#keys, size: this.#size });
   }
 
@@ -66,7 +83,7 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
   }
 
   async *content(): AsyncGenerator<KeyspaceContent> {
-    yield { leases: this.#reader.leases, keys: [] };
+    yield { leases: this.#leases(), keys: [] };
     try {
       for (const keys of batchesOf(this.#readKeys(), PAGE, sizeOf)) yield { leases: [], keys };
     } catch (error) {
@@ -82,8 +99,8 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
     }
   }
 
-  checksLogins(): Promise<boolean> {
-    return Promise.resolve(false);
+  async checksLogins(): Promise<boolean> {
+    return KeyspaceAuth.decode(await this.users()).enabled;
   }
 
   hasChanged(): Promise<boolean> {
@@ -101,8 +118,10 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
   }
 
   #inspect(): void {
-    for (const { key, value, lease } of this.#reader.keyViews()) {
-      if (!this.#leaseIds.has(lease)) continue;
+    for (const one of this.#reader.keyViews()) {
+      if (!this.#includes(one)) continue;
+      const { key, value, lease } = one;
+      this.#usedLeaseIds.add(lease);
       this.#keys += 1;
       this.#size.keyBytes += key.length;
       this.#size.sizeBytes += key.length + value.length;
@@ -114,8 +133,18 @@ export class EtcdSnapshotFile implements ImportSource, Disposable {
     const collectGarbage = collectBuffersEarly();
     for (const one of this.#reader.keys()) {
       collectGarbage(sizeOf(one));
-      if (this.#leaseIds.has(one.lease)) yield one;
+      if (this.#includes(one)) yield one;
     }
+  }
+
+  #includes({ key, lease }: KeyspaceKey): boolean {
+    return this.#leaseIds.has(lease) && rangeContains(this.#range, key);
+  }
+
+  #leases(): readonly KeyspaceLease[] {
+    const { leases } = this.#reader;
+    if (this.prefix === undefined) return leases;
+    return leases.filter(({ id }) => this.#usedLeaseIds.has(id));
   }
 
   #explain(error: unknown): CliError {

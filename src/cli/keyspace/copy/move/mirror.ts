@@ -81,7 +81,7 @@ export class Mirror {
     const { source, target } = this.#options;
     // etcd's list of leases is only as current as the member's last linearizable read.
     await source.revision();
-    const listed = await source.leases();
+    const listed = await source.leases(target.leases.keys());
     this.#unlisted = new Set(target.leases.keys());
     for (const { id } of listed) this.#unlisted.delete(id);
     // At this revision, the source has already deleted the keys of the ended leases.

@@ -7,7 +7,7 @@ import type { Terminal } from '../../../output/terminal.ts';
 import type { MoveOptions, Stage, Writers } from './run-move.ts';
 
 export interface DialogOptions {
-  /** Set if the source is known to be a keyspace. */
+  /** Set if the source is known to be a whole keyspace, which can be made read-only. */
   readonly keyspace: string | undefined;
   readonly quietFor: number | undefined;
 }
@@ -85,7 +85,7 @@ export class MoveDialog implements MoveOptions, Disposable {
     return lines.on('close', () => {
       if (this.writers.areStopped) return;
       this.note(
-        'Warning: standard input has ended, so only a read-only source can end the move. A script can pass --quiet-for',
+        'Warning: standard input has ended, so you cannot confirm that the writers have stopped. A script can pass --quiet-for',
       );
     });
   }

@@ -70,7 +70,8 @@ export async function runMove(move: Move): Promise<MoveResult> {
       if (origin !== start.origin || revision < reached) throw sourceWentBack(source, reached);
       await target.begin(revision);
       using watch = await source.watch(revision + 1);
-      mirror = new Mirror({ source, target, changes: new SourceChanges(watch, revision) });
+      const changes = new SourceChanges(watch, revision, source.range);
+      mirror = new Mirror({ source, target, changes });
       const attempt = { ...move, source, mirror };
       await copyAndCompare(attempt, keys);
       // A rehearsal of the end, so that a problem shows while the writers still run.

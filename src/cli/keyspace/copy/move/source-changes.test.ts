@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { must } from '../../../../lib/kernel/assert.ts';
 import { WatchResponse } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
+import { rangeOf } from '../key-prefix.ts';
 import { SourceChanges } from './source-changes.ts';
 
 /** Each response lists the revisions of its events. The watch starts after revision 1. */
@@ -11,7 +12,7 @@ function changesOf(...responses: { revisions: number[]; fragment?: boolean }[]) 
     const events = revisions.map((modRevision) => ({ kv: { modRevision } }));
     return WatchResponse.decode(WatchResponse.encode({ events, fragment }));
   };
-  const changes = new SourceChanges({ next, [Symbol.dispose]() {} }, 1);
+  const changes = new SourceChanges({ next, [Symbol.dispose]() {} }, 1, rangeOf());
   return async (goal: number) => {
     const revisions: number[] = [];
     for await (const some of changes.upTo(goal))

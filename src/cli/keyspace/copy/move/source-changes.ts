@@ -1,7 +1,8 @@
-// Reads the changes of all keys from a watch, up to the revision that the caller asks for.
+// Reads the changes of a range from a watch of all keys, up to the revision that is asked for.
 
 import type { KeyspaceKey } from '../../../../lib/api/keyspace/keyspace-service.ts';
 import { must } from '../../../../lib/kernel/assert.ts';
+import { type KeyRange, rangeContains } from '../../../../lib/kernel/bytes.ts';
 import { MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { EtcdWatch } from '../etcd-client.ts';
 
@@ -9,14 +10,16 @@ export class SourceChanges {
   /** `upTo` has yielded all changes up to this revision. */
   revision: number;
   readonly #watch: EtcdWatch;
+  readonly #range: KeyRange;
   /** The rest of the last response. */
   #changes: KeyspaceKey[] = [];
   #isFragment = false;
   #lastReceived: number;
 
   /** `watch` must start at `revision + 1`. */
-  constructor(watch: EtcdWatch, revision: number) {
+  constructor(watch: EtcdWatch, revision: number, range: KeyRange) {
     this.#watch = watch;
+    this.#range = range;
     this.revision = revision;
     this.#lastReceived = revision;
   }
@@ -29,7 +32,8 @@ export class SourceChanges {
       const end = this.#changes.findIndex(({ modRevision }) => modRevision > goal);
       // The next fragment may continue the last revision.
       this.revision = end >= 0 ? goal : this.#lastReceived - Number(this.#isFragment);
-      yield this.#changes.splice(0, end >= 0 ? end : this.#changes.length);
+      const reached = this.#changes.splice(0, end >= 0 ? end : this.#changes.length);
+      yield reached.filter(({ key }) => rangeContains(this.#range, key));
     }
   }
 
