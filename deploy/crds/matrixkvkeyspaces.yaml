@@ -26,13 +26,15 @@ spec:
       additionalPrinterColumns:
         - {name: Cluster, type: string, jsonPath: .spec.cluster}
         - {name: Ready, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].status'}
-        - {name: Reason, type: string, jsonPath: '.status.conditions[?(@.type=="Ready")].reason'}
-        - {name: Protected, type: string, jsonPath: '.status.conditions[?(@.type=="Protected")].status', priority: 1}
-        - {name: Full, type: string, jsonPath: '.status.conditions[?(@.type=="Full")].status'}
-        - {name: Space, type: string, jsonPath: '.status.conditions[?(@.type=="Full")].reason'}
+        - {name: State, type: string, jsonPath: .status.state}
+        - {name: Size, type: string, jsonPath: .status.usage.size}
+        - {name: Quota, type: string, jsonPath: .status.usage.quota}
+        - {name: Keys, type: integer, jsonPath: .status.usage.keys, priority: 1}
+        - {name: Requests/s, type: integer, jsonPath: .status.usage.requestsPerSecond, priority: 1}
         - {name: Backup, type: string, jsonPath: '.status.conditions[?(@.type=="BackedUp")].reason'}
-        - {name: From, type: date, jsonPath: .status.restorable.from}
-        - {name: Until, type: date, jsonPath: .status.restorable.until}
+        - {name: Saved, type: date, jsonPath: .status.restorable.until}
+        - {name: Oldest, type: date, jsonPath: .status.restorable.from, priority: 1}
+        - {name: Protected, type: string, jsonPath: '.status.conditions[?(@.type=="Protected")].status', priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
@@ -118,6 +120,16 @@ spec:
               description: The observed state, written by the operator.
               properties:
                 observedGeneration: {type: integer, format: int64, description: The metadata.generation that this status describes. It is -1 until the operator has seen the resource.}
+                state: {type: string, description: 'The state that mkv and the console show, such as Available, Full or ReadOnly, or else the reason of Ready.'}
+                usage:
+                  type: object
+                  description: Approximate figures. Large changes show after about a minute, and changes of a tenth within five. For exact ones, use the metrics.
+                  properties:
+                    size: {type: string, description: 'What counts against the quota, such as 12Mi.'}
+                    quota: {type: string, description: The quota in effect.}
+                    keys: {type: integer, format: int64, description: The number of keys.}
+                    requestsPerSecond: {type: integer, format: int64, description: The request rate over a few seconds.}
+                    observedAt: {type: string, format: date-time, description: When the figures were last rewritten.}
                 restorable:
                   type: object
                   description: The period that the backups of the keyspace cover. It is refreshed every five minutes, and absent if no backup is known to hold the keyspace.

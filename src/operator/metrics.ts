@@ -121,7 +121,7 @@ export const OPERATOR_METRICS: MetricTable = {
   },
   [KEYSPACE_READY]: {
     type: 'gauge',
-    help: 'Whether each MatrixKVKeyspace is ready (1), not ready (0), or waits for a cluster that is paused, suspended or not restored yet (-1).',
+    help: 'Whether each MatrixKVKeyspace is ready (1), not ready (0), or is read-only or waits for a cluster that is paused, suspended or not restored yet (-1).',
     labels: { namespace: 'the namespace of the MatrixKVKeyspace', name: 'its name' },
   },
   [DROPPED_LOG_LINES]: {

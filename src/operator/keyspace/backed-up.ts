@@ -3,7 +3,6 @@
 
 import { MINUTE_MS } from '../cluster/spec-fields.ts';
 import { conditionOf } from '../model/world.ts';
-import { hashOf } from '../objects/hash.ts';
 import { type Finding, unknown } from '../status/finding.ts';
 import { distanceMs, type Period } from '../status/period.ts';
 import type { MatrixKVKeyspace } from './resource.ts';
@@ -39,21 +38,6 @@ export function settle(
 
 export function needsReconcile(resource: MatrixKVKeyspace, current: BackedUp | undefined): boolean {
   return current !== undefined && differs(resource, current, REQUEUE_MS);
-}
-
-/** The operator's own write of the period must not wake the keyspace once more. */
-export function hasOnlyNewPeriod(
-  resource: MatrixKVKeyspace,
-  previous: MatrixKVKeyspace | undefined,
-): boolean {
-  const restOf = ({ metadata, spec, status }: MatrixKVKeyspace): string =>
-    hashOf([
-      { ...metadata, resourceVersion: undefined, managedFields: undefined },
-      spec,
-      status?.conditions,
-    ]);
-  if (distanceMs(resource.status?.restorable, previous?.status?.restorable) === 0) return false;
-  return previous !== undefined && restOf(resource) === restOf(previous);
 }
 
 function differs(

@@ -1,5 +1,5 @@
 // Selects the changes of a cluster that concern its keyspaces. A rollout rewrites the status every
-// few seconds, and each reconcile of a keyspace costs a dozen API requests and wakes its shard.
+// few seconds, and each reconcile of a keyspace costs a dozen API requests.
 
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { conditionOf } from '../model/world.ts';

@@ -35,7 +35,7 @@ export function fullConditionOf({ resource, stored }: KeyspaceWorld): Finding {
 }
 
 /** Whether the resource's condition contradicts the limits that its keyspace has reached. */
-export function isOutdated(resource: MatrixKVKeyspace, full: readonly string[]): boolean {
+export function isFullOutdated(resource: MatrixKVKeyspace, full: readonly string[]): boolean {
   const condition = conditionOf(resource, 'Full');
   return reasonOf(full) !== (condition?.status === 'True' ? condition.reason : undefined);
 }

@@ -1,6 +1,7 @@
 // Reconciles one MatrixKVKeyspace: observes it, executes the plan, and writes the status.
 
 import { isKeyspaceName, KEYSPACE_NAME_LENGTH_MAX } from '../../lib/api/keyspace/keyspace-name.ts';
+import { describeState } from '../../lib/api/keyspace/keyspace-state.ts';
 import { AssertionError, must, unreachable } from '../../lib/kernel/assert.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
@@ -20,9 +21,7 @@ import type { KubeObject } from '../kube/objects.ts';
 import { KEYSPACE_READY } from '../metrics.ts';
 import { conditionOf, heldMs, trustedDatabaseOf, type World } from '../model/world.ts';
 import type { EventRecorder } from '../runtime/event-recorder.ts';
-import { withTimes } from '../status/conditions.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
-import { describeProtection } from '../status/protection.ts';
 import { isStopped } from '../status/restore-status.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
 import { type BackedUp, settle, WITHOUT_CLUSTER } from './backed-up.ts';
@@ -42,13 +41,16 @@ import {
   trustAuthority,
 } from './keyspace-client.ts';
 import { authoritySecretOf, withKeyPair } from './keyspace-objects.ts';
-import { existingIn, type KeyspaceAction, type KeyspaceWorld } from './keyspace-world.ts';
+import { type Found, type Observed, statusOf } from './keyspace-status.ts';
+import type { KeyspaceSurveys } from './keyspace-surveys.ts';
+import { existingIn, type KeyspaceAction, type KeyspaceWorld, stateIn } from './keyspace-world.ts';
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
 import { mayDelete, needsRelease } from './ownership.ts';
 import {
   describeCappedQuota,
   describeForeign,
   describeOversizedKey,
+  describeUnclaimed,
   planKeyspace,
 } from './plan-keyspace.ts';
 import { releaseKeyspace } from './release-keyspace.ts';
@@ -63,6 +65,8 @@ import {
   objectName,
   STORED_IN,
 } from './resource.ts';
+import { describeUnready, isProvided } from './shown-state.ts';
+import { settleUsage, usageAt } from './shown-usage.ts';
 import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 
 export interface KeyspaceControllerOptions {
@@ -71,6 +75,7 @@ export interface KeyspaceControllerOptions {
   /** By the key of the resource. */
   readonly admissions: Map<string, Admissions>;
   readonly database: DatabaseClient;
+  readonly surveys: Pick<KeyspaceSurveys, 'sightingOf'>;
   readonly events: Pick<EventRecorder, 'record'>;
   readonly gauges: Pick<StatusGauges, 'replace'>;
   /** Reads from the cache, so it sends no request and reports nothing about the cluster. */
@@ -86,15 +91,15 @@ export interface KeyspaceControllerOptions {
 interface Context extends KeyspaceControllerOptions {
   /** Replaced after each metadata patch, because the next write needs the new resourceVersion. */
   resource: MatrixKVKeyspace;
-  /** The condition `Full`, as far as this reconcile has observed it. */
-  full: Finding;
+  /** As far as this reconcile has got. */
+  observed: Observed;
 }
 
 const REQUEUE_BUSY_MS = 10_000;
 /** The reasons that end within seconds as a rule, and whose end no watch reports. */
 const BRIEF: ReadonlySet<string> = new Set(['WaitingForNodes', 'CertificateNotIssued']);
 const REQUEUE_BRIEF_MS_MIN = 1_000;
-/** Long, because each reconcile wakes a hibernating keyspace. */
+/** Long, because each reconcile costs a dozen requests, and a survey notices most changes. */
 const REQUEUE_IDLE_MS = 5 * MINUTE_MS;
 /** Very long, because Kamaji always signs for ten years and ignores the expiry of its CA. */
 const CLIENT_AUTHORITY_LIFETIME_MS = 100 * 365 * 24 * HOUR_MS;
@@ -111,7 +116,8 @@ export async function reconcileKeyspace(
     options.admissions.delete(formatKey(key));
     return undefined;
   }
-  const context = { ...options, resource, full: NOT_REPORTED };
+  const observed = { full: NOT_REPORTED, usage: resource.status?.usage };
+  const context: Context = { ...options, resource, observed };
   let cluster: World | undefined;
   let ready: Finding | undefined;
   let backedUp: BackedUp | undefined;
@@ -126,8 +132,9 @@ export async function reconcileKeyspace(
   // The gauge comes first, because the status may be what the operator cannot write.
   exportReady(key, { ...options, ready, cluster });
   if (ready === undefined) return undefined;
-  await writeStatus({ ready, backedUp: settle(resource, backedUp), cluster }, context);
-  if (ready.status !== 'True') return retryDelayMs(ready, context);
+  const found = { ...context.observed, ready, backedUp: settle(resource, backedUp), cluster };
+  await writeStatus(found, context);
+  if (!isProvided(ready)) return retryDelayMs(ready, context);
   // A short-lived certificate must be renewed before its last sixth begins.
   return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
 }
@@ -175,7 +182,7 @@ function exportReady(
   },
 ): void {
   const isHeld = cluster !== undefined && (cluster.spec.isPaused || isStopped(cluster.cluster));
-  const value = ready?.status === 'True' ? 1 : isHeld ? -1 : 0;
+  const value = ready?.status === 'True' ? 1 : isHeld || isProvided(ready) ? -1 : 0;
   const labels = { namespace: key.namespace ?? '', name: key.name };
   const gauge = { metric: KEYSPACE_READY, labels, value };
   gauges.replace(`${KINDS.keyspace.kind} ${formatKey(key)}`, ready ? [gauge] : []);
@@ -183,17 +190,38 @@ function exportReady(
 
 async function provide(cluster: World | undefined, context: Context): Promise<Finding> {
   const { resource } = context;
-  if (cluster === undefined) return describeNotFound(resource);
+  if (cluster === undefined) {
+    context.observed = { full: NOT_REPORTED };
+    return describeNotFound(resource);
+  }
   const world = await observeReleased(cluster, context);
-  context.full = fullConditionOf(world);
+  context.observed = observedIn(world, context);
   const { actions, problem } = planKeyspace(world);
   for (const action of actions) await execute(action, { cluster, context });
-  const caveats = [describeCappedQuota(world), describeOversizedKey(world)].filter(Boolean);
+  const { state } = context.observed;
+  const pending = state?.state === 'ReplacementPending' && describeState(state);
+  const caveats = [describeCappedQuota(world), describeOversizedKey(world), pending].filter(
+    Boolean,
+  );
   const message = `clients can connect with Secret ${objectName(resource)}`;
   return (
     problem ??
+    (state && describeUnready(state)) ??
     yes('Available', caveats.length > 0 ? `${message}, but ${caveats.join(', and ')}` : message)
   );
+}
+
+/** The last figures stay while the keyspace cannot be read. Those of another owner never show. */
+function observedIn(world: KeyspaceWorld, { surveys, clock }: Context): Observed {
+  const { resource, stored } = world;
+  const full = fullConditionOf(world);
+  const shown = resource.status?.usage;
+  if (!('users' in stored)) return { full, usage: shown };
+  const existing = existingIn(world);
+  if (existing === undefined || describeUnclaimed(world) !== undefined) return { full };
+  const { requestsPerSecond = 0 } = surveys.sightingOf(resource) ?? shown ?? {};
+  const usage = usageAt(existing.keyspace, { requestsPerSecond, now: clock.wallNow() });
+  return { full, state: stateIn(world, existing), usage: settleUsage(shown, usage) };
 }
 
 /** The access of a former owner ends first, whatever else stops this resource. */
@@ -345,29 +373,11 @@ async function patchMetadata(context: Context, change: JsonObject): Promise<void
 }
 
 async function writeStatus(
-  {
-    ready,
-    backedUp,
-    cluster,
-  }: {
-    readonly ready: Finding;
-    readonly backedUp: BackedUp | undefined;
-    readonly cluster: World | undefined;
-  },
-  { kube, clock, events, resource, full }: Context,
+  found: Found,
+  { kube, clock, events, resource }: Context,
 ): Promise<void> {
-  const findings = {
-    Ready: ready,
-    Full: full,
-    ...(backedUp && { BackedUp: backedUp.finding }),
-    ...(cluster && { Protected: describeProtection(cluster) }),
-  };
-  const conditions = withTimes(findings, { resource, now: clock.wallNow() });
-  const status = {
-    observedGeneration: resource.metadata.generation ?? 0,
-    ...(backedUp?.period && { restorable: backedUp.period }),
-    conditions,
-  };
+  const { ready, full } = found;
+  const status = statusOf(found, { resource, now: clock.wallNow() });
   if (hasStatus(resource, status)) return;
   await applyStatus(kube, resource, status);
   const before = conditionOf(resource, 'Full');
@@ -378,6 +388,6 @@ async function writeStatus(
   }
   const { reason, message } = ready;
   if (reason === conditionOf(resource, 'Ready')?.reason) return;
-  const isExpected = ready.status === 'True' || reason === 'WaitingForNodes';
+  const isExpected = isProvided(ready) || reason === 'WaitingForNodes';
   events.record({ about: resource, type: isExpected ? 'Normal' : 'Warning', reason, message });
 }

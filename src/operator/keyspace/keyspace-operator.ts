@@ -15,16 +15,20 @@ import type { KubeObject } from '../kube/objects.ts';
 import { conditionOf } from '../model/world.ts';
 import { OptionalWatches, type OptionalWatchesOptions } from '../observe/optional-watches.ts';
 import { WorkQueue } from '../runtime/work-queue.ts';
-import { hasOnlyNewPeriod, needsReconcile } from './backed-up.ts';
+import { needsReconcile } from './backed-up.ts';
 import { type ClusterChange, concernsKeyspaces } from './cluster-changes.ts';
-import { isOutdated } from './full-condition.ts';
 import { type KeyspaceControllerOptions, reconcileKeyspace } from './keyspace-controller.ts';
+import { hasOnlyNewDetails } from './keyspace-status.ts';
+import { KeyspaceSurveys } from './keyspace-surveys.ts';
 import { KeyspaceSweeper } from './keyspace-sweeper.ts';
 import { ALL_KEYSPACES, type MatrixKVKeyspace } from './resource.ts';
 import { ResourceLocks } from './resource-locks.ts';
 import { storedNameOf } from './stored-name.ts';
 
-export type KeyspaceOperatorOptions = Omit<KeyspaceControllerOptions, 'kube' | 'admissions'> &
+export type KeyspaceOperatorOptions = Omit<
+  KeyspaceControllerOptions,
+  'kube' | 'admissions' | 'surveys'
+> &
   OptionalWatchesOptions;
 
 const STATS = { path: '/v1/stats', shape: { keyspaces: listOf(KEYSPACE_USAGE) } };
@@ -33,6 +37,7 @@ export class KeyspaceOperator {
   readonly #database: DatabaseClient;
   readonly #backedUpOf: KeyspaceOperatorOptions['backedUpOf'];
   readonly #queue: WorkQueue;
+  readonly #surveys: KeyspaceSurveys;
   readonly #sweeper: KeyspaceSweeper;
   readonly #watches: OptionalWatches;
 
@@ -44,7 +49,8 @@ export class KeyspaceOperator {
       namespaces.length === 0 || namespaces.includes(namespace);
     const readCluster: typeof options.readCluster = async (key) =>
       isWatched(key) ? await options.readCluster(key) : undefined;
-    const common = { ...options, kube, readCluster, admissions: new Map() };
+    this.#surveys = new KeyspaceSurveys(options);
+    const common = { ...options, kube, readCluster, surveys: this.#surveys, admissions: new Map() };
     const locks = new ResourceLocks();
     this.#sweeper = new KeyspaceSweeper({
       ...common,
@@ -71,7 +77,7 @@ export class KeyspaceOperator {
   start(): void {
     this.#watches.watch({ kind: KINDS.keyspace }, (resource, change, previous) => {
       this.#sweeper.resourceChanged(resource);
-      if (change === 'gone' || !hasOnlyNewPeriod(resource, previous)) this.#add(keyOf(resource));
+      if (change === 'gone' || !hasOnlyNewDetails(resource, previous)) this.#add(keyOf(resource));
     });
     // A keyspace that is restored opens released, and rejects its logins until the next reconcile.
     this.#watches.watch({ kind: KINDS.restore }, (restore, _change, previous) => {
@@ -85,7 +91,10 @@ export class KeyspaceOperator {
   }
 
   clusterChanged(change: ClusterChange): void {
-    if (change.previous === undefined) this.#sweeper.forget(keyOf(change.cluster));
+    if (change.previous === undefined) {
+      this.#sweeper.forget(keyOf(change.cluster));
+      this.#surveys.forget(keyOf(change.cluster));
+    }
     if (concernsKeyspaces(change)) this.#addAll(keyOf(change.cluster));
   }
 
@@ -107,22 +116,20 @@ export class KeyspaceOperator {
     await Promise.all([this.#queue.close(), this.#sweeper.close(), this.#watches.close()]);
   }
 
-  /**
-   * Sweeps the cluster, and requeues the resources whose keyspace has vanished or whose `Full` is
-   * outdated. One request covers all keyspaces, and wakes none from hibernation. Never rejects.
-   */
+  /** Sweeps the cluster, and requeues the resources whose status is outdated. Never rejects. */
   async #check(key: ObjectKey, node: NodeEndpoint): Promise<void> {
     // The cluster's next reconcile tries again, and reports a node that does not respond.
     const stats = await this.#database.get(node, STATS).catch(() => undefined);
     if (stats === undefined) return;
-    const limits = new Map(stats.keyspaces.map(({ name, full }) => [name, full ?? []]));
-    const resources: readonly MatrixKVKeyspace[] = this.#watches.resourcesOf(KINDS.keyspace, key);
-    for (const resource of resources) {
-      const full = limits.get(storedNameOf(resource));
-      const hasVanished = full === undefined && conditionOf(resource, 'Ready')?.status === 'True';
-      if (hasVanished || isOutdated(resource, full ?? [])) this.#add(keyOf(resource));
+    const keyspaces = stats.keyspaces.map(({ name }) => name);
+    void this.#sweeper.sweep({ key, node, keyspaces });
+    const resources = (): readonly MatrixKVKeyspace[] =>
+      this.#watches.resourcesOf(KINDS.keyspace, key);
+    if (resources().length === 0) return;
+    if (!(await this.#surveys.refresh(key, { node, usage: stats.keyspaces }))) return;
+    for (const resource of resources()) {
+      if (this.#surveys.contradicts(resource)) this.#add(keyOf(resource));
     }
-    await this.#sweeper.sweep({ key, node, keyspaces: [...limits.keys()] });
   }
 
   #addAll(cluster: ObjectKey): void {

@@ -6,11 +6,13 @@ import type {
   KeyspaceSettings,
   KeyspaceStatus,
 } from '../../lib/api/keyspace/keyspace-service.ts';
+import { type KeyspaceState, stateOf } from '../../lib/api/keyspace/keyspace-state.ts';
 import type { CertificateProfile } from '../cluster/tls-names.ts';
 import type { Certificate, KubeObject, Secret } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';
 import type { Finding } from '../status/finding.ts';
 import type { MatrixKVKeyspace } from './resource.ts';
+import { storedNameOf } from './stored-name.ts';
 
 export interface KeyspaceInput {
   readonly resource: MatrixKVKeyspace;
@@ -45,6 +47,8 @@ export interface Existing extends Pick<Stored, 'users'> {
     | 'keys'
     | 'sizeBytes'
     | 'full'
+    | 'readOnly'
+    | 'replacement'
     | 'auth'
     | 'owner'
     | 'oversizedPutBytes'
@@ -85,6 +89,10 @@ export interface KeyspacePlan {
   readonly actions: readonly KeyspaceAction[];
   /** Why the keyspace is not ready even after the actions. */
   readonly problem?: Finding | undefined;
+}
+
+export function stateIn({ resource }: KeyspaceInput, { keyspace }: Existing): KeyspaceState {
+  return stateOf({ ...keyspace, name: storedNameOf(resource) });
 }
 
 /** Undefined if the keyspace does not exist, or could not be read. */

@@ -1,6 +1,7 @@
 // Gathers the `KeyspaceWorld`. It reads objects from the API server by name, because the operator
 // may not list Secrets.
 
+import { stateOf } from '../../lib/api/keyspace/keyspace-state.ts';
 import { OLDEST_CLUSTER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { certificatesIn } from '../../lib/tls/pem.ts';
 import { KEYSPACE_SERVICES_MAX, secretName } from '../cluster/tls-names.ts';
@@ -13,14 +14,17 @@ import { type Finding, no } from '../status/finding.ts';
 import { describeRestore } from '../status/restore-status.ts';
 import { inClusterNamespace } from './issuer-objects.ts';
 import { readStored } from './keyspace-client.ts';
+import type { KeyspaceSurveys } from './keyspace-surveys.ts';
 import type { KeyspaceInput, KeyspaceWorld } from './keyspace-world.ts';
 import { clientTlsOf, publishedLeafOf } from './plan-secret.ts';
 import { authoritySecretName, hostOf, issuedName, type Named, objectName } from './resource.ts';
+import { describeUnready } from './shown-state.ts';
 import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 
 interface Clients {
   readonly kube: KubeClient;
   readonly database: DatabaseClient;
+  readonly surveys: Pick<KeyspaceSurveys, 'sightingOf'>;
 }
 
 export async function observeKeyspace(
@@ -60,7 +64,7 @@ export function describeUnavailable({ cluster }: World): Finding {
 
 async function observeStored(
   { resource, cluster }: KeyspaceInput,
-  { database }: Clients,
+  { database, surveys }: Clients,
 ): Promise<KeyspaceWorld['stored']> {
   const view = trustedDatabaseOf(cluster);
   if (view === undefined) return describeUnavailable(cluster);
@@ -72,7 +76,12 @@ async function observeStored(
   const restore = describeRestore(cluster);
   if (restore !== undefined) return no('ClusterNotAvailable', restore.message);
   const target = { database, node: view.source, keyspace: storedNameOf(resource) };
-  return await readStored(target).catch((error: unknown) => no('Retrying', describeFailure(error)));
+  return await readStored(target).catch((error: unknown) => {
+    // The error does not tell a keyspace without a leader from a failure of this node.
+    const { keyspace } = surveys.sightingOf(resource) ?? {};
+    const outage = keyspace?.phase === 'unavailable' && describeUnready(stateOf(keyspace));
+    return outage || no('Retrying', describeFailure(error));
+  });
 }
 
 async function findWithoutHost(

@@ -25,6 +25,7 @@ import {
   type KeyspacePlan,
   type KeyspaceWorld,
   type Stored,
+  stateIn,
 } from './keyspace-world.ts';
 import { claimOf, describeRetained, recordsOwners } from './ownership.ts';
 import { planAuthority } from './plan-authority.ts';
@@ -41,6 +42,7 @@ import {
   STORED_IN,
   settingsOf,
 } from './resource.ts';
+import { describeUnready } from './shown-state.ts';
 import { isCrossNamespace, storedNameOf } from './stored-name.ts';
 
 export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
@@ -112,10 +114,8 @@ function planStored(world: KeyspaceWorld, stored: Stored): KeyspacePlan {
   const existing = existingIn(world);
   if (existing === undefined) return planCreation(world, stored);
   const { keyspace } = existing;
-  if (keyspace.phase !== 'open') {
-    const state = keyspace.phase === 'loading' ? 'restored or copied' : 'deleted';
-    return { actions: [], problem: no('KeyspaceNotOpen', `the keyspace is being ${state}`) };
-  }
+  if (keyspace.phase !== 'open')
+    return { actions: [], problem: describeUnready(stateIn(world, existing)) };
   const { resource, cluster } = world;
   const actions = [
     ...planFinalizer(world),
@@ -181,7 +181,7 @@ function planUsers(world: KeyspaceWorld, { users }: Stored): readonly KeyspaceAc
 }
 
 /** Why the resource gets nothing of the keyspace that has its name. */
-function describeUnclaimed(world: KeyspaceWorld): Finding | undefined {
+export function describeUnclaimed(world: KeyspaceWorld): Finding | undefined {
   const existing = existingIn(world);
   if (existing?.keyspace.phase !== 'open') return undefined;
   const claim = claimOf(world, existing);

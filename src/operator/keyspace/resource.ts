@@ -18,9 +18,20 @@ export interface MatrixKVKeyspace extends KubeObject {
   readonly spec?: JsonObject;
   readonly status?: {
     readonly observedGeneration?: number;
+    readonly state?: string;
+    readonly usage?: Usage;
     readonly restorable?: Period;
     readonly conditions?: readonly ClusterCondition[];
   };
+}
+
+/** The sizes are rounded quantities. */
+export interface Usage {
+  readonly size: string;
+  readonly quota: string;
+  readonly keys: number;
+  readonly requestsPerSecond: number;
+  readonly observedAt: string;
 }
 
 export type Named = Pick<KubeObject, 'metadata'>;

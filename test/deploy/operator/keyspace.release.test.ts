@@ -55,6 +55,7 @@ suite('Keyspaces on a control plane', { skip: kube.skip }, () => {
     test('a keyspace waits for its cluster, follows its spec and outlives it', followSpec);
     test('a lost keyspace is created again only on request', waitForRestore);
     test('the status and the events say when a keyspace is full', reportFullness);
+    test("the status shows the state and the figures, but not another owner's", reportState);
     test('the certificate reaches one keyspace, and only until the deletion', grantAndRevoke);
     test("cert-manager's certificate is published", copyIssued);
   });
@@ -168,6 +169,34 @@ async function reportFullness(t: TestContext): Promise<void> {
   ]);
   const events = async () => s.events.filter((reason) => /Full$|^Space/.test(reason));
   await s.untilEqual(events, ['QuotaFull', 'SpaceAvailable']);
+}
+
+async function reportState(t: TestContext): Promise<void> {
+  const s = await open(t, 'state');
+  const shown = async (): Promise<unknown> => {
+    const { status } = await s.get<MatrixKVKeyspace>(KINDS.keyspace, 'state');
+    const { size, quota, keys } = status?.usage ?? {};
+    const [gauge] = [...s.gauges.values()].flat();
+    return [status?.conditions?.[0]?.status, status?.state, gauge?.value, size, quota, keys];
+  };
+  await s.createCluster(SMALL);
+  await node().ok(['keyspace', 'create', 'state']);
+  const body = JSON.stringify({ key: btoa('a'), value: btoa('v'.repeat(30_000)) });
+  const headers = { 'matrixkv-keyspace': 'state' };
+  await fetch(`${node().url}/v3/kv/put`, { method: 'POST', body, headers });
+  await s.create(KINDS.keyspace, 'state', { spec: { ...SPEC, quota: '1Mi' } });
+  await s.untilEqual(shown, ['False', 'KeyspaceRetained', 0, undefined, undefined, undefined]);
+  await s.patch(KINDS.keyspace, 'state', { spec: { adoptExisting: true } });
+  await s.untilEqual(shown, ['True', 'Available', 1, '29Ki', '1Mi', 1]);
+
+  // A read-only keyspace fires no alert, and still gets its Secret.
+  await node().ok(['keyspace', 'set', 'state', '--read-only']);
+  await s.untilEqual(shown, ['False', 'ReadOnly', -1, '29Ki', '1Mi', 1]);
+  await s.delete(KINDS.secret, 'state-etcd');
+  await s.patch(KINDS.keyspace, 'state', { spec: { quota: '2Mi' } });
+  await s.untilEqual(() => s.names(KINDS.secret), ['state-etcd']);
+  await node().ok(['keyspace', 'set', 'state', '--no-read-only']);
+  await s.untilEqual(shown, ['True', 'Available', 1, '29Ki', '2Mi', 1]);
 }
 
 async function grantAndRevoke(t: TestContext): Promise<void> {

@@ -4,12 +4,8 @@ import type { KeyspaceCoverage } from '../../../lib/api/follow-targets.ts';
 import { must } from '../../../lib/kernel/assert.ts';
 import { SystemClock } from '../../../lib/kernel/clock.ts';
 import type { JsonObject } from '../../../lib/kernel/json-reader.ts';
-import {
-  type BackedUp,
-  hasOnlyNewPeriod,
-  needsReconcile,
-  settle,
-} from '../../keyspace/backed-up.ts';
+import { type BackedUp, needsReconcile, settle } from '../../keyspace/backed-up.ts';
+import { hasOnlyNewDetails, statusOf } from '../../keyspace/keyspace-status.ts';
 import type { MatrixKVKeyspace } from '../../keyspace/resource.ts';
 import { KINDS } from '../../kube/kube-client.ts';
 import { conditionOf } from '../../model/world.ts';
@@ -237,6 +233,19 @@ test('a schedule covers a keyspace from the first backup that can hold it', () =
   assert.deepEqual(coverageOf([own])?.period, { from: at(0), until: at(20) });
 });
 
+test('a schedule covers a read-only keyspace, but not with backups from before it was seen', () => {
+  const waiting = keyspaceOf(undefined, no('ClusterNotFound', ''));
+  const ready = no('ReadOnly', '');
+  const found = { ready, full: no('SpaceAvailable', ''), backedUp: undefined, cluster: undefined };
+  const status = statusOf(found, { resource: waiting, now: NOW + 90 * MINUTE });
+  const reasonWith = (until: number): string | undefined => {
+    const [keyspace, backups] = [{ ...waiting, status }, [scheduleOf([0, until])]];
+    return keyspaceCoverageOf({ keyspace, backups, reportOf: () => undefined, now: NOW })?.finding
+      .reason;
+  };
+  assert.deepEqual([reasonWith(60), reasonWith(120)], ['AwaitingFirstBackup', 'ScheduledBackup']);
+});
+
 test('a backup that lacks a keyspace extends only the periods of the others', () => {
   const shown = coverageOf([scheduleOf([40, 60])]);
   const lacking = (...names: string[]): unknown => {
@@ -308,9 +317,9 @@ test('a period that advances is written once in five minutes, and a failure at o
   assert.deepEqual(settle(keyspace, undefined), after(0));
   assert.deepEqual(settle(keyspace, after(5)), after(5));
   assert.equal(needsReconcile(keyspace, after(5)), false);
-  assert.equal(hasOnlyNewPeriod(keyspaceOf(after(5)), keyspace), true);
+  assert.equal(hasOnlyNewDetails(keyspaceOf(after(5)), keyspace), true);
   assert.equal(needsReconcile(keyspace, after(0, READ_ONLY)), true);
-  assert.equal(hasOnlyNewPeriod(keyspaceOf(after(5, READ_ONLY)), keyspace), false);
+  assert.equal(hasOnlyNewDetails(keyspaceOf(after(5, READ_ONLY)), keyspace), false);
 });
 
 test('backups of one location prune only their own, or nothing while mkv cannot tell them apart', () => {

@@ -4,6 +4,7 @@
 
 import type { BackedUp } from '../../keyspace/backed-up.ts';
 import type { MatrixKVKeyspace } from '../../keyspace/resource.ts';
+import { isProvided } from '../../keyspace/shown-state.ts';
 import { storedNameOf } from '../../keyspace/stored-name.ts';
 import { conditionOf } from '../../model/world.ts';
 import { type Finding, no, unknown, yes } from '../../status/finding.ts';
@@ -122,7 +123,7 @@ function existsSince(keyspace: MatrixKVKeyspace): number {
   const ready = conditionOf(keyspace, 'Ready');
   const from = keyspace.status?.restorable?.from;
   return Math.min(
-    ready?.status === 'True' ? timeOf(ready.lastTransitionTime) : Infinity,
+    isProvided(ready) ? timeOf(ready?.lastTransitionTime) : Infinity,
     from === undefined ? Infinity : timeOf(from),
   );
 }
