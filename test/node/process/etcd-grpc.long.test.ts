@@ -800,6 +800,27 @@ test('an unused connection is told to connect again before its certificate expir
   await until({ what: 'GOAWAY', withinMs: 20_000 }, () => [...waiting].join(' and '));
 });
 
+test('a connection to a keyspace that is gone is told to connect again', async () => {
+  const { issue } = await addTenant('gone');
+  const files = await issue('root');
+  const send = (session: ClientHttp2Session) =>
+    once(
+      openRaw(session, put)
+        .end(framed(put.request.encode(pair('k', 'v'))))
+        .resume(),
+      'close',
+    );
+  await mkv('user', 'add', 'carol', '--keyspace', 'gone');
+  const carol = await authority.issue('matrixkv://process-test/user/carol');
+  const sessions = [connectRaw(files), connectRaw(carol)];
+  await Promise.all(sessions.map(send));
+  await mkv('keyspace', 'delete', 'gone', '--yes');
+  // A client may reconnect before its address leads to the keyspace's new cluster.
+  sessions.push(connectRaw(files));
+  await Promise.all(sessions.map(send));
+  await eventually('all have got GOAWAY', () => sessions.every(({ closed }) => closed));
+});
+
 test('a shutdown ends the streams with the status that makes clients move on', async () => {
   const watch = await asAlice.watch('k');
   const keepAlive = asAlice.open(Lease.methods.leaseKeepAlive);

@@ -1,18 +1,38 @@
-// Makes a client reconnect when its certificate is outdated. etcd checks a certificate only in the
-// handshake, so its clients keep their connections. They reload the certificate for each new one.
+// Makes a client reconnect when its certificate is outdated, or its keyspace is gone. Clients of
+// etcd keep their connections. For a new one, they reload the certificate and resolve the address.
 
 import type { CertificateState } from '../../../../lib/auth/access-control.ts';
 import type { Call } from '../../../../lib/grpc-server/call.ts';
 import type { Connection } from '../../../../lib/grpc-server/http2/connection.ts';
 import { ERROR } from '../../../../lib/grpc-server/http2/protocol.ts';
 import type { Clock, Timer } from '../../../../lib/kernel/clock.ts';
-import { etcdError } from '../etcd-error.ts';
+import { hasCode } from '../../../../lib/kernel/errors.ts';
+import { etcdError, failureOf } from '../etcd-error.ts';
 import type { OpenedCall } from './open-call.ts';
 
 const LEAD_MS_MAX = 30_000;
 /** A timer cannot wait for more than 24 days. */
 const WAIT_MS_MAX = 86_400_000;
 const LEAD_STEPS = 61;
+/** Limits the handshakes of a client that keeps being rejected. */
+const GONE_GRACE_MS = 500;
+
+/** Closes the connections to a keyspace that is gone, because it may have moved (ADR 0086). */
+export class GoneKeyspaces {
+  readonly #clock: Clock;
+  readonly #closing = new WeakSet<Connection>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  noteFailure({ connection }: Call, error: unknown): void {
+    if (!mayBeGone(error) || this.#closing.has(connection)) return;
+    this.#closing.add(connection);
+    const timer = this.#clock.after(GONE_GRACE_MS, () => connection.goAway());
+    connection.socket.once('close', () => timer.cancel());
+  }
+}
 
 /**
  * Sends GOAWAY before the certificate is outdated, even on an idle connection. gRPC retries a
@@ -60,4 +80,10 @@ export function endingWhenOutdated(
     throw etcdError('stopped');
   };
   return { ...opened, authorize };
+}
+
+/** With `--auth`, a deletion shows as the end of the caller's permission, login or authority. */
+function mayBeGone(error: unknown): boolean {
+  if (failureOf(error) === 'keyspaceNotFound') return true;
+  return hasCode(error, 'PERMISSION_DENIED') || hasCode(error, 'UNAUTHENTICATED');
 }
