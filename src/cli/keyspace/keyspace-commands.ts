@@ -38,6 +38,7 @@ import {
   type SettingsOptions,
   settingsOf,
 } from './keyspace-options.ts';
+import { addMoveCommand } from './move-command.ts';
 
 const HELP = `
 A keyspace serves etcd's API, with its own keys, revisions and leases. An etcd client that selects
@@ -66,7 +67,7 @@ interface DeleteOptions extends GlobalOptions {
 export function addKeyspaceCommands(program: Command, context: CommandContext): void {
   const keyspace = program
     .command('keyspace')
-    .description('create, list, change, delete or copy the keyspaces of the etcd API')
+    .description('create, list, change, delete, copy or move the keyspaces of the etcd API')
     .addHelpText('after', HELP);
   addAuthOptions(addSettingsOptions(keyspace.command('create')))
     .description('create an empty keyspace')
@@ -110,6 +111,7 @@ export function addKeyspaceCommands(program: Command, context: CommandContext): 
     .argument('<name>', 'the keyspace')
     .action((name: string, options: GlobalOptions) => runDiscard(name, options, context));
   addCopyCommand(keyspace, context);
+  addMoveCommand(keyspace, context);
 }
 
 async function runCreate(

@@ -4,6 +4,7 @@
 import { loadBatchesOf } from '../../../lib/api/keyspace/batches.ts';
 import {
   KEYSPACE_LOAD_ITEMS_MAX,
+  type KeyspaceInheritance,
   type KeyspaceSettings,
   type KeyspaceStatus,
   QUOTA_BYTES_MAX,
@@ -75,7 +76,10 @@ export async function copyFromEtcd(
 }
 
 /** Creates the keyspace, empty and closed. */
-export async function beginLoad(copy: Copy, settings: Partial<KeyspaceSettings>): Promise<Load> {
+export async function beginLoad(
+  copy: Copy,
+  settings: Partial<KeyspaceSettings> & KeyspaceInheritance,
+): Promise<Load> {
   const { name, etcd, clock, random } = copy;
   const { service, limit } = copy.keyspaces;
   const users = new CarriedUsers(copy, {
@@ -129,7 +133,10 @@ function discard({ name, keyspaces }: Copy, source: string): Promise<void> {
   });
 }
 
-function findKeyspace({ name, keyspaces }: Copy): Promise<KeyspaceStatus | undefined> {
+export function findKeyspace({
+  name,
+  keyspaces,
+}: Pick<Copy, 'name' | 'keyspaces'>): Promise<KeyspaceStatus | undefined> {
   return keyspaces.service.status(name, keyspaces.limit()).catch(ignore('NOT_FOUND'));
 }
 

@@ -59,7 +59,11 @@ export async function copyTo(request: CopyRequest): Promise<CopyResult> {
 }
 
 /** Connects to the first endpoint that serves the keyspace. */
-async function connectToKeyspace({ name, cluster, options }: CopyRequest): Promise<EtcdClient> {
+export async function connectToKeyspace({
+  name,
+  cluster,
+  options,
+}: Pick<CopyRequest, 'name' | 'cluster' | 'options'>): Promise<EtcdClient> {
   let failure: unknown;
   for (const endpoint of cluster.endpoints) {
     const target = await keyspaceTargetOf(name, { ...cluster, endpoint });

@@ -2,9 +2,9 @@
 
 import { createInterface, type Interface } from 'node:readline';
 import { formatDuration } from '../../../../lib/kernel/quantity.ts';
-import { Progress, type ProgressState } from '../../../output/progress.ts';
 import type { Terminal } from '../../../output/terminal.ts';
-import type { MoveOptions, Stage, Writers } from './run-move.ts';
+import type { MoveOptions, Writers } from './run-move.ts';
+import { StageProgress } from './stage-progress.ts';
 
 export interface DialogOptions {
   /** Set if the source is known to be a whole keyspace, which can be made read-only. */
@@ -20,10 +20,11 @@ export class MoveDialog implements MoveOptions, Disposable {
   readonly #instruction: string;
   readonly #keyspace: string | undefined;
   readonly #lines: Interface | undefined;
-  #shown: { readonly stage: Stage; readonly progress: Progress } | undefined;
+  readonly #progress: StageProgress;
 
   constructor(terminal: Terminal, { keyspace, quietFor }: DialogOptions) {
     this.#terminal = terminal;
+    this.#progress = new StageProgress(terminal);
     this.#keyspace = keyspace;
     process.once('SIGINT', this.#onInterrupt);
     this.writers = { areStopped: false, quietMs: quietFor ?? Number.POSITIVE_INFINITY };
@@ -39,24 +40,15 @@ export class MoveDialog implements MoveOptions, Disposable {
   }
 
   // These are properties, so that they can be spread into the options of a move.
-  readonly onStage = (stage: Stage, state: ProgressState): void => {
-    if (this.#shown?.stage !== stage) {
-      this.#shown?.progress.stop();
-      this.#shown = {
-        stage,
-        progress: new Progress(this.#terminal, { label: stage, unit: 'keys' }),
-      };
-    }
-    this.#shown.progress.update(state);
-  };
+  readonly onStage: MoveOptions['onStage'] = (stage, state) => this.#progress.onStage(stage, state);
 
   readonly onReady = (): void => this.note(`Ready: both sides are equal. ${this.#instruction}`);
 
-  readonly note = (text: string): void => (this.#shown?.progress ?? this.#terminal).note(text);
+  readonly note = (text: string): void => this.#progress.note(text);
 
   stop(): void {
     process.off('SIGINT', this.#onInterrupt);
-    this.#shown?.progress.stop();
+    this.#progress.stop();
     this.#lines?.removeAllListeners('close').close();
   }
 

@@ -37,6 +37,8 @@ export interface Move extends MoveOptions {
   /** The state of the source before the move began. */
   readonly start: SourceSummary;
   readonly target: MoveTarget;
+  /** Makes the source read-only. The target then opens only if the source still is. */
+  readonly freeze?: () => Promise<void>;
 }
 
 type MoveResult = Pick<CopyResult, 'revision' | 'keys' | 'leases'>;
@@ -57,6 +59,8 @@ const RETRY_MS = 1000;
 const POLL_MS = 200;
 /** After the user has said that the writers have stopped, the source must be quiet this long. */
 const SETTLE_MS = 1000;
+/** A move stops the writes only once it catches up within this time. */
+const CATCH_UP_MS_MAX = 2000;
 
 export async function runMove(move: Move): Promise<MoveResult> {
   const { clock, target, start } = move;
@@ -77,8 +81,11 @@ export async function runMove(move: Move): Promise<MoveResult> {
       // A rehearsal of the end, so that a problem shows while the writers still run.
       await check(attempt, await mirror.syncLeases());
       move.onReady();
+      if (move.freeze) await catchUpClosely(attempt).then(move.freeze);
       const result = await check(attempt, await follow(attempt));
       const isFinal = (await source.isReadOnly()) && (await source.revision()) === result.revision;
+      if (move.freeze && !isFinal)
+        throw new MatrixError('UNAVAILABLE', `${source.description} may be writable again`);
       isOpening = true;
       await target.open();
       await checkNoLaterWrites(attempt, { isFinal });
@@ -88,8 +95,9 @@ export async function runMove(move: Move): Promise<MoveResult> {
         throw error;
       // The user may start the writers again during the outage.
       move.writers.areStopped = false;
+      const advice = move.freeze ? '' : ': keep the writers running until the move is ready';
       if (mirror !== undefined || error.text !== lastFailure)
-        move.note(`${error.text}. Trying again: keep the writers running until the move is ready`);
+        move.note(`${error.text}. Trying again${advice}`);
       [reached, lastFailure] = [mirror?.revision ?? reached, error.text];
     }
     await sleep(clock, RETRY_MS);
@@ -108,6 +116,15 @@ async function copyAndCompare(attempt: Attempt, total: number): Promise<void> {
     if (differences === 0) return;
   }
   throw differs(target, `${counted(differences, 'key')} differed after they were copied`);
+}
+
+async function catchUpClosely({ clock, mirror, onStage }: Attempt): Promise<void> {
+  for (const applied = mirror.applied; ;) {
+    const began = clock.now();
+    await mirror.catchUp();
+    if (clock.now() - began <= CATCH_UP_MS_MAX) return;
+    onStage('Following', { done: mirror.applied - applied, detail: lagOf(mirror) });
+  }
 }
 
 /** Returns once the writers have stopped, and the target has all changes and leases. */
