@@ -57,6 +57,7 @@ const ports = {
   observer: NOOP_OBSERVER,
   methods,
   auth: node.etcd.auth,
+  traffic: node.etcd.traffic,
   access: openAccess(),
 };
 const admission = new Admission(limits, ports);

@@ -12,7 +12,10 @@ import { ALL, startKeyspaces } from './keyspace-cluster.ts';
 
 const metrics = new MetricValues(METRICS);
 const observer = { ...NOOP_OBSERVER, metrics };
-const { cluster, admin, create, call, stream, watch, put } = await startKeyspaces({}, { observer });
+const { cluster, admin, create, status, call, stream, watch, put } = await startKeyspaces(
+  {},
+  { observer },
+);
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 
 const usageOn = (node: string, keyspace: string) =>
@@ -22,8 +25,8 @@ const usageOn = (node: string, keyspace: string) =>
     .find(({ name }) => name === keyspace);
 
 /** The nodes share their metrics, so a counter has the sum. */
-function seriesOf(keyspace: string): Record<string, number> {
-  for (const node of NODES) cluster.member(node).node.etcd.publishGauges();
+function seriesOf(keyspace: string, nodes = NODES): Record<string, number> {
+  for (const node of nodes) cluster.member(node).node.etcd.publishGauges();
   const pairs = metrics
     .samples()
     .flatMap(({ name, values }) =>
@@ -119,11 +122,49 @@ test('only the leader exports how full a keyspace is', async () => {
   assert.deepEqual(shownBy('n1'), []);
 });
 
+test('only the leader exports the size, the quota and the keys, also while it hibernates', async () => {
+  const { shardId } = await create('idle', { quotaBytes: 1_000_000 });
+  for (const key of ['a', 'b', 'b']) await put(key, new Uint8Array(1000), { keyspace: 'idle' });
+  const { sizeBytes } = await status('idle');
+  assert.ok(sizeBytes > 3000);
+  for (const leader of ['n2', 'n3']) {
+    const own = cluster.member(leader).node.admin;
+    await admin((_, limit) => own.transferLeader({ shardId, storeId: own.storeId }, limit), leader);
+    const replicaOn = (node: string) => cluster.member(node).node.storage.store.replica(shardId);
+    const hibernates = (node: string) => replicaOn(node)?.isHibernating ?? true;
+    await cluster.until(() => NODES.every(hibernates), 'the keyspace hibernates');
+    const exported = NODES.map((node) => {
+      const series = seriesOf('idle', [node]);
+      return ['size_bytes', 'quota_bytes', 'keys'].flatMap(
+        (name) => series[`matrixkv_keyspace_${name}`] ?? [],
+      );
+    });
+    assert.deepEqual(
+      exported,
+      NODES.map((node) => (node === leader ? [sizeBytes, 1_000_000, 2] : [])),
+    );
+  }
+});
+
+test('a node without a replica exports 0 for a minute, and then keeps its traffic', async () => {
+  const traffic = () => {
+    const series = seriesOf('remote', ['n4']);
+    return ['received', 'sent'].map((way) => series[`matrixkv_keyspace_${way}_bytes_total`]);
+  };
+  await create('remote');
+  cluster.member('n4').node.etcd.traffic.addTraffic('remote', 10, 2000);
+  await cluster.run(60_000);
+  assert.deepEqual(traffic(), [0, 0]);
+  await cluster.run(15_000);
+  for (const _ of [1, 2]) assert.deepEqual(traffic(), [10, 2000]);
+});
+
 test('a name that a client makes up gets no series', async () => {
   const target = { keyspace: 'missing' };
   await assert.rejects(put('key', 'value', target), /does not exist/);
   await assert.rejects(call(KV.methods.range, ALL, target), /does not exist/);
   await assert.rejects(call(Maintenance.methods.status, {}, target), /does not exist/);
+  cluster.member('n4').node.etcd.traffic.addTraffic('missing', 1, 1);
   assert.deepEqual(seriesOf('missing'), {});
 });
 

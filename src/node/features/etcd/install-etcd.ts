@@ -37,6 +37,7 @@ import { SpaceReview } from './leader/space-review.ts';
 import type { AuthState } from './state/auth/auth-state.ts';
 import type { KeyspaceMachine } from './state/keyspace-machine.ts';
 import { ThreadShare } from './thread-share.ts';
+import type { TrafficMeter } from './usage/call-traffic.ts';
 import { countRequests } from './usage/count-requests.ts';
 import { UsageMeter } from './usage/usage-meter.ts';
 import { Feeds } from './watch/feeds.ts';
@@ -62,6 +63,7 @@ export interface InstalledEtcd {
   readonly auth: AuthCopies;
   readonly hosts: HostNames;
   readonly ports: EtcdPorts;
+  readonly traffic: TrafficMeter;
   readonly catalog: Pick<CatalogLink, 'createReplica' | 'leaseLeftMs'>;
   skipLostRevisions(limit: WaitLimit): Promise<void>;
   /** What each keyspace uses of this node. */
@@ -77,7 +79,11 @@ export function installEtcd(cluster: Cluster, options: EtcdOptions): InstalledEt
   const { clusterVersion } = versions;
   const { operations } = options.router;
   const onStore = { ...store.context, kind, disk: store.admission, memory: store.memory };
-  const usage = new UsageMeter({ ...onStore, reachedLimits: (one) => reachedLimits(one, onStore) });
+  const usage = new UsageMeter({
+    ...onStore,
+    prophet: cluster.prophet,
+    reachedLimits: (one) => reachedLimits(one, onStore),
+  });
   const thread = new ThreadShare({ clock, usage });
   const bytesMax = cacheBytesOf(store.memory.allowanceBytes);
   const cache = new KeyValueCache({ ...store.context, bytesMax });
@@ -176,6 +182,7 @@ export function installEtcd(cluster: Cluster, options: EtcdOptions): InstalledEt
     auth: router.auth,
     hosts,
     ports,
+    traffic: usage,
     catalog,
     skipLostRevisions: (limit) => keyspaces.skipLostRevisions(limit),
     usage: () => usage.report(),

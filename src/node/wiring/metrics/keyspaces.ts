@@ -14,6 +14,26 @@ export const KEYSPACE_METRICS: MetricTable = {
     type: 'gauge',
     help: 'The largest share of its quota that one of those keyspaces uses. It rejects puts at 1.',
   },
+  matrixkv_keyspace_size_bytes: {
+    type: 'gauge',
+    help: 'The stored bytes that count against the quota, including the history, of each keyspace that this node leads.',
+    labels,
+  },
+  matrixkv_keyspace_quota_bytes: {
+    type: 'gauge',
+    help: 'The quota of each keyspace that this node leads.',
+    labels,
+  },
+  matrixkv_keyspace_keys: {
+    type: 'gauge',
+    help: 'The current keys of each keyspace that this node leads.',
+    labels,
+  },
+  matrixkv_keyspace_read_only: {
+    type: 'gauge',
+    help: 'Whether a keyspace that this node leads is read-only (1) or not (0).',
+    labels,
+  },
   matrixkv_keyspace_fill_ratio: {
     type: 'gauge',
     help: 'The used share of the quota, and of the limit on the index, of each keyspace that this node leads.',
@@ -44,6 +64,16 @@ export const KEYSPACE_METRICS: MetricTable = {
   matrixkv_keyspace_requests_total: {
     type: 'counter',
     help: 'The etcd calls, and messages of streams, that clients have sent to this node.',
+    labels,
+  },
+  matrixkv_keyspace_received_bytes_total: {
+    type: 'counter',
+    help: 'The etcd requests that clients have sent to this node, without headers, logins and calls that fail.',
+    labels,
+  },
+  matrixkv_keyspace_sent_bytes_total: {
+    type: 'counter',
+    help: 'The responses to those requests, including watch events and snapshots.',
     labels,
   },
   matrixkv_keyspace_thread_seconds_total: {

@@ -6,6 +6,7 @@ import type { AuthCopies } from '../client/auth-copies.ts';
 import type { HostNames } from '../client/host-names.ts';
 import type { LeaderMonitor } from '../client/leader-monitor.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
+import type { TrafficMeter } from '../usage/call-traffic.ts';
 import { addEtcdMethods } from './grpc-services.ts';
 import { gatewayRoutes } from './json-gateway.ts';
 import { CallOpener } from './open-call.ts';
@@ -16,6 +17,7 @@ export interface EtcdServices {
   readonly leaders: LeaderMonitor;
   readonly auth: AuthCopies;
   readonly hosts: HostNames;
+  readonly traffic: TrafficMeter;
 }
 
 export interface EtcdApiOptions extends Pick<ProbeOptions, 'health' | 'metricsText'> {
@@ -25,7 +27,7 @@ export interface EtcdApiOptions extends Pick<ProbeOptions, 'health' | 'metricsTe
 }
 
 export function etcdApi(
-  { methods, leaders, auth, hosts }: EtcdServices,
+  { methods, leaders, auth, hosts, traffic }: EtcdServices,
   { server, boundKeyspaces, health, metricsText }: EtcdApiOptions,
 ): FeatureApi {
   const { clock, observer, access } = server;
@@ -33,12 +35,12 @@ export function etcdApi(
   return {
     isForeign: true,
     routes: [
-      ...gatewayRoutes({ clock, observer, methods, opener }),
+      ...gatewayRoutes({ clock, observer, methods, opener, traffic }),
       ...probeRoutes({ opener, leaders, auth, hosts, health, metricsText }),
     ],
     grpc: {
       services: ETCD_SERVICES,
-      addMethods: (grpc) => addEtcdMethods(grpc, { methods, opener }, server),
+      addMethods: (grpc) => addEtcdMethods(grpc, { methods, opener, traffic }, server),
     },
   };
 }

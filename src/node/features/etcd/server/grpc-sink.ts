@@ -11,6 +11,7 @@ import { Reservation } from '../../../server/budget/reservation.ts';
 import type { Waiter } from '../../../server/budget/response-pool.ts';
 import type { ResponseWriter } from '../../../server/grpc/response-writer.ts';
 import type { EtcdCall, ResponseSink } from '../etcd-call.ts';
+import type { CallTraffic } from '../usage/call-traffic.ts';
 import { frameParts } from './grpc-parts.ts';
 import { sendParts } from './response-parts.ts';
 
@@ -19,6 +20,7 @@ export interface GrpcSinkOptions {
   readonly codec: MessageCodec<unknown, unknown>;
   readonly writer: ResponseWriter;
   readonly account: Account;
+  readonly traffic: CallTraffic;
   /** The queue of each connection, which its first sink creates. */
   readonly sinkQueues: WeakMap<Account, SinkQueue>;
   readonly fail: (error: MatrixError) => void;
@@ -77,7 +79,7 @@ export class GrpcSink implements ResponseSink<object> {
 
   send(response: object): void {
     if (this.#isClosed) return;
-    const { codec, writer, account, fail } = this.#options;
+    const { codec, writer, account, traffic, fail } = this.#options;
     const { share } = account;
     const { total, max } = share.pool.bytes;
     if (total > max + EXCESS_BYTES_MAX && !share.fits(0)) {
@@ -85,15 +87,17 @@ export class GrpcSink implements ResponseSink<object> {
       return;
     }
     this.#lastBytes = writer.write(codec, response);
+    traffic.sent(this.#lastBytes);
     this.#unreserve();
   }
 
   async sendLarge(message: object, call: EtcdCall): Promise<void> {
-    const { clock, codec, writer } = this.#options;
+    const { clock, codec, writer, traffic } = this.#options;
     const stream = { clock, call, sink: this };
     await sendParts(await frameParts(codec, message, stream), stream, (pieces) => {
       this.#lastBytes = writer.writeBytes(pieces);
       this.largeBytes += this.#lastBytes;
+      traffic.sent(this.#lastBytes);
     });
   }
 

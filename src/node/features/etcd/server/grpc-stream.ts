@@ -3,6 +3,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { ERROR } from '../../../../lib/grpc-server/http2/protocol.ts';
+import { PREFIX_BYTES } from '../../../../lib/grpc-server/message-queue.ts';
 import { noRequest, OK, type Status } from '../../../../lib/grpc-server/status.ts';
 import { type ErrorCode, hasCode } from '../../../../lib/kernel/errors.ts';
 import { Watch } from '../../../../lib/wire/gen/etcd/rpc_pb.ts';
@@ -14,6 +15,7 @@ import { RequestReader } from '../../../server/grpc/request-reader.ts';
 import { ResponseWriter } from '../../../server/grpc/response-writer.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { etcdError } from '../etcd-error.ts';
+import { CallTraffic } from '../usage/call-traffic.ts';
 import type { AdmittedEtcdCall } from './grpc-call.ts';
 import { GrpcSink } from './grpc-sink.ts';
 import { statusOf } from './grpc-status.ts';
@@ -46,7 +48,9 @@ export async function serveStream(
   };
   const reader = new RequestReader({ call, account, limit, fail });
   const writer = new ResponseWriter(call, account);
-  const sink = new GrpcSink({ ...ports, codec: method.method.response, writer, account, fail });
+  const traffic = new CallTraffic(ports.traffic, opened.keyspace);
+  const codec = method.method.response;
+  const sink = new GrpcSink({ ...ports, codec, writer, account, traffic, fail });
   call.onCancel = () => abort.abort(DISCONNECTED);
   // Each request in flight adds a listener, and a stream may renew many leases at once.
   setMaxListeners(0, signal);
@@ -60,7 +64,7 @@ export async function serveStream(
       await ports.newWatches.turn(signal);
       if (hasEnded) return;
     }
-    await meter.run(requestsOf(reader, method.method), sink, { ...opened, signal });
+    await meter.run(requestsOf(reader, method.method, traffic), sink, { ...opened, signal });
     end(OK);
   } catch (error) {
     fail(error);
@@ -78,10 +82,15 @@ function becomeWatcher(allocation: Allocation, abort: AbortController): void {
   }
 }
 
-async function* requestsOf(reader: RequestReader, method: Method): AsyncIterable<never> {
+async function* requestsOf(
+  reader: RequestReader,
+  method: Method,
+  traffic: CallTraffic,
+): AsyncIterable<never> {
   let message = await reader.next();
   if (message === undefined && !method.isRequestStream) throw noRequest();
   for (; message !== undefined; message = await reader.next()) {
+    traffic.received(PREFIX_BYTES + message.length);
     // The method's own codec has decoded it.
     yield method.request.decodeRequest(message) as never;
   }

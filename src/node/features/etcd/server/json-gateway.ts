@@ -4,6 +4,7 @@ import { DEFAULT_REQUEST_LIMITS } from '../../../../lib/api/keyspace/request-lim
 import type { Clock } from '../../../../lib/kernel/clock.ts';
 import type { ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { Observer } from '../../../../lib/kernel/observer.ts';
+import { lengthOf } from '../../../server/http/encode-response.ts';
 import type { RequestCode } from '../../../server/request-metrics.ts';
 import {
   type BodyStream,
@@ -19,6 +20,7 @@ import { MISSING_METHODS } from '../api/methods.ts';
 import type { EtcdMethod } from '../etcd-call.ts';
 import { CODE, EtcdError, toEtcdError } from '../etcd-error.ts';
 import { LargeResponse } from '../large-response.ts';
+import { CallTraffic, type TrafficMeter } from '../usage/call-traffic.ts';
 import { splitRequests } from './json-requests.ts';
 import { JsonStream, toJsonError } from './json-stream.ts';
 import type { JsonTranscoder } from './json-transcoder.ts';
@@ -30,6 +32,7 @@ export interface GatewayOptions {
   readonly observer: Observer;
   readonly methods: readonly EtcdMethod[];
   readonly opener: CallOpener;
+  readonly traffic: TrafficMeter;
 }
 
 interface Gateway extends GatewayOptions {
@@ -114,8 +117,11 @@ async function serve(
     lookUpRequestBytes !== undefined && body.length > SMALL_BODY_BYTES
       ? await lookUpRequestBytes(call.keyspace)
       : DEFAULT_REQUEST_LIMITS.maxRequestBytes;
-  const streamOf = (sent: BodyStream, onEnd: (code?: ErrorCode) => void): JsonStream =>
-    new JsonStream({ clock, observer, transcoder, method, bytesMax, call, body: sent, onEnd });
+  const streamOf = (sent: BodyStream, onEnd: (code?: ErrorCode) => void): JsonStream => {
+    const traffic = new CallTraffic(options.traffic, call.keyspace, body.length);
+    const ports = { clock, observer, transcoder, traffic };
+    return new JsonStream({ ...ports, method, bytesMax, call, body: sent, onEnd });
+  };
   if (etcdMethod.kind === 'stream') {
     const requests = method.isRequestStream ? splitRequests(body) : [onlyRequest(body)];
     const metered = new StreamMeter({ clock, meter, method: etcdMethod });
@@ -134,6 +140,8 @@ async function serve(
     return streamResponse((sent) => streamOf(sent, onEnd).respond(response), JSON_HEADERS);
   }
   const [first = '', ...moreChunks] = await transcoder.encode(response, { method, clock, signal });
+  if (etcdMethod.isPublic !== true)
+    options.traffic.addTraffic(call.keyspace, body.length, first.length + lengthOf(moreChunks));
   return { ...rawResponse(first, JSON_HEADERS), moreChunks };
 }
 

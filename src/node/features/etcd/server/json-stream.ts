@@ -13,6 +13,7 @@ import type { BodyStream } from '../../../server/routes/route.ts';
 import type { EtcdCall, ResponseSink } from '../etcd-call.ts';
 import { CODE, EtcdError, etcdError, toEtcdError } from '../etcd-error.ts';
 import type { LargeResponse } from '../large-response.ts';
+import type { CallTraffic } from '../usage/call-traffic.ts';
 import type { DecodeOptions, JsonTranscoder } from './json-transcoder.ts';
 import { requestCodeOf, type StreamMeter } from './request-meters.ts';
 import { type Pieces, sendParts } from './response-parts.ts';
@@ -23,6 +24,7 @@ export interface JsonStreamOptions extends DecodeOptions {
   readonly transcoder: JsonTranscoder;
   readonly call: EtcdCall;
   readonly body: BodyStream;
+  readonly traffic: CallTraffic;
   /** The code is absent after a success. */
   readonly onEnd: (code?: ErrorCode) => void;
 }
@@ -174,13 +176,14 @@ export class JsonStream implements ResponseSink<object> {
 
   /** Resolves when the pieces have left the socket, or the call has ended. */
   #writePieces(pieces: Pieces): Promise<void> {
-    const { body } = this.#options;
+    const { body, traffic } = this.#options;
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#onSent = resolve;
     this.#hasWritten = true;
     let left = pieces.length;
     for (const piece of pieces) {
       const { length } = piece;
+      traffic.sent(length);
       body.account.queued(length);
       body.write(piece, () => {
         body.account.sent(length);
