@@ -23,6 +23,8 @@ export interface DashboardOptions {
   readonly uid: string;
   readonly title: string;
   readonly description: string;
+  /** The variable after those of the cluster. The default selects nodes. */
+  readonly filter?: QueryVariableBuilder;
   /** The panels under each heading. */
   readonly rows: Readonly<Record<string, Lines>>;
 }
@@ -30,7 +32,8 @@ export interface DashboardOptions {
 /** The panels of a line share its width equally. */
 export type Lines = readonly (readonly Panel[])[];
 
-export function dashboard({ uid, title, description, rows }: DashboardOptions): Dashboard {
+export function dashboard(options: DashboardOptions): Dashboard {
+  const { uid, title, description, filter = nodeVariable(), rows } = options;
   // The builder's default placement would hide the links in a menu.
   const { placement: _, ...links } = new DashboardLinkBuilder('MatrixKV')
     .type(DashboardLinkType.Dashboards)
@@ -46,7 +49,7 @@ export function dashboard({ uid, title, description, rows }: DashboardOptions): 
     .tooltip(DashboardCursorSync.Crosshair)
     .time({ from: 'now-1h', to: 'now' })
     .refresh('30s')
-    .variables(variables());
+    .variables([...clusterVariables(), filter]);
   let id = 0;
   for (const [heading, lines] of Object.entries(rows)) {
     builder.withRow(new RowBuilder(heading).id(++id));
@@ -57,29 +60,39 @@ export function dashboard({ uid, title, description, rows }: DashboardOptions): 
   return builder.build();
 }
 
+/** A variable whose options are the values of a label in these series. */
+export function labelVariable(
+  name: string,
+  { label, of }: { readonly label: string; readonly of: string },
+): QueryVariableBuilder {
+  return new QueryVariableBuilder(name)
+    .datasource(DATA_SOURCE)
+    .query(`label_values(${of}, ${label})`)
+    .refresh(VariableRefresh.OnTimeRangeChanged)
+    .sort(VariableSort.NaturalAsc);
+}
+
 /**
  * Grafana sets a variable without options to the empty string. The cluster comes before the
  * namespace, so that one outside Kubernetes can be selected next to clusters that have a namespace.
  */
-function variables(): (DatasourceVariableBuilder | QueryVariableBuilder)[] {
-  const values = (name: string, of: { label: string; where: string }): QueryVariableBuilder =>
-    new QueryVariableBuilder(name)
-      .datasource(DATA_SOURCE)
-      .query(`label_values(${select(ANY_NODE_METRIC, of.where)}, ${of.label})`)
-      .refresh(VariableRefresh.OnTimeRangeChanged)
-      .sort(VariableSort.NaturalAsc);
+function clusterVariables(): (DatasourceVariableBuilder | QueryVariableBuilder)[] {
+  const ofCluster = select(ANY_NODE_METRIC, 'matrixkv_cluster="$cluster"');
   return [
     new DatasourceVariableBuilder('datasource').label('Data source').type('prometheus'),
-    values('cluster', { label: 'matrixkv_cluster', where: '' }).label('Cluster'),
-    values('namespace', { label: 'namespace', where: 'matrixkv_cluster="$cluster"' })
+    labelVariable('cluster', { label: 'matrixkv_cluster', of: ANY_NODE_METRIC }).label('Cluster'),
+    labelVariable('namespace', { label: 'namespace', of: ofCluster })
       .label('Namespace')
       .description('Empty outside Kubernetes.'),
-    values('node', { label: 'instance', where: CLUSTER })
-      .label('Node')
-      .description("Filters graphs and bars. Tiles and Prophet's view cover the whole cluster.")
-      .multi(true)
-      .includeAll(true)
-      .allValue('.*')
-      .current({ text: 'All', value: '$__all' }),
   ];
+}
+
+function nodeVariable(): QueryVariableBuilder {
+  return labelVariable('node', { label: 'instance', of: select(ANY_NODE_METRIC, CLUSTER) })
+    .label('Node')
+    .description("Filters graphs and bars. Tiles and Prophet's view cover the whole cluster.")
+    .multi(true)
+    .includeAll(true)
+    .allValue('.*')
+    .current({ text: 'All', value: '$__all' });
 }

@@ -1,5 +1,5 @@
-// The three kinds of panel that the dashboards use: tiles and bars for the present, and graphs for
-// the selected time range.
+// The kinds of panel that the dashboards use: tiles, bars and tables for the present, and graphs
+// for the selected time range.
 
 import * as bargauge from '@grafana/grafana-foundation-sdk/bargauge';
 import * as common from '@grafana/grafana-foundation-sdk/common';
@@ -11,8 +11,9 @@ import {
   ThresholdsMode,
   type ValueMapping,
 } from '@grafana/grafana-foundation-sdk/dashboard';
-import { DataqueryBuilder } from '@grafana/grafana-foundation-sdk/prometheus';
+import { DataqueryBuilder, PromQueryFormat } from '@grafana/grafana-foundation-sdk/prometheus';
 import * as stat from '@grafana/grafana-foundation-sdk/stat';
+import * as tables from '@grafana/grafana-foundation-sdk/table';
 import * as timeseries from '@grafana/grafana-foundation-sdk/timeseries';
 
 export const DATA_SOURCE = { type: 'prometheus', uid: '$datasource' };
@@ -24,7 +25,8 @@ type Color = 'green' | 'blue' | 'orange' | 'red' | typeof GREY;
 /** Grafana's unit ids. `short` is a count, and `percentunit` a fraction of 1. */
 type Unit = 'short' | 's' | 'bytes' | 'binBps' | 'reqps' | 'ops' | 'percentunit';
 
-export type Panel = stat.PanelBuilder | bargauge.PanelBuilder | timeseries.PanelBuilder;
+export type Panel =
+  stat.PanelBuilder | bargauge.PanelBuilder | tables.PanelBuilder | timeseries.PanelBuilder;
 
 interface PanelOptions {
   readonly description: string;
@@ -45,6 +47,15 @@ export interface TileOptions extends CurrentValue {
   readonly states?: Readonly<Record<number, { readonly text: string; readonly color: Color }>>;
 }
 
+interface TableOptions extends PanelOptions {
+  /** The first column, which shows the label by which all queries are grouped. */
+  readonly key: { readonly title: string; readonly label: string; readonly url: string };
+  /** The other columns by their titles. */
+  readonly columns: Readonly<Record<string, TileOptions>>;
+  /** The column whose highest value comes first. */
+  readonly sortBy: string;
+}
+
 interface GraphOptions extends PanelOptions {
   /** Queries by legend, such as `{{instance}}`. */
   readonly queries: Readonly<Record<string, string>>;
@@ -57,12 +68,9 @@ interface GraphOptions extends PanelOptions {
 
 /** One current value on a colored background. */
 export function tile(title: string, options: TileOptions): Panel {
-  const { states } = options;
-  const mappings: ValueMapping[] =
-    states === undefined ? [] : [{ type: MappingType.ValueToText, options: states }];
   return current(describe(new stat.PanelBuilder(), { title, ...options }), options)
     .withTarget(target(options.query).refId('A').instant())
-    .mappings(mappings)
+    .mappings(mappingsOf(options))
     .colorMode(common.BigValueColorMode.Background)
     .graphMode(common.BigValueGraphMode.None)
     .height(4);
@@ -79,6 +87,50 @@ export function bars(title: string, options: CurrentValue): Panel {
     .min(0)
     .height(8);
   if (options.unit === 'percentunit') panel.max(1);
+  return panel;
+}
+
+/** One row of current values for each value of a label. */
+export function table(title: string, options: TableOptions): Panel {
+  const { key, columns, sortBy } = options;
+  const titles = [key.title, ...Object.keys(columns)];
+  // Grafana names the values of a query after its `refId`.
+  const fields = [key.label, ...Object.keys(columns).map((one) => `Value #${one}`)];
+  const indexByName = Object.fromEntries(fields.map((field, index) => [field, index]));
+  const renameByName = Object.fromEntries(fields.map((field, index) => [field, titles[index]]));
+  const panel = describe(new tables.PanelBuilder(), { title, ...options })
+    .transformations([
+      { id: 'filterFieldsByName', options: { exclude: { names: ['Time'] } } },
+      // Unlike `merge`, this also joins the rows if one of the queries has no result.
+      { id: 'joinByField', options: { byField: key.label, mode: 'outer' } },
+      { id: 'organize', options: { indexByName, renameByName } },
+    ])
+    .overrideByName(key.title, [
+      { id: 'links', value: [{ title: 'Show below', url: key.url }] },
+      // A name that looks like a number must not be formatted as one.
+      { id: 'unit', value: 'string' },
+    ])
+    .sortBy([new common.TableSortByFieldStateBuilder().displayName(sortBy).desc(true)])
+    .filterable(true)
+    .minWidth(100)
+    .height(14);
+  for (const [name, column] of Object.entries(columns)) {
+    const { query, description, unit = 'short', colors, states } = column;
+    const coloring = [
+      { id: 'mappings', value: mappingsOf(column) },
+      { id: 'thresholds', value: thresholdsOf(column).build() },
+      { id: 'color', value: { mode: FieldColorModeId.Thresholds } },
+      { id: 'custom.cellOptions', value: { type: common.TableCellDisplayMode.ColorText } },
+    ];
+    panel
+      .withTarget(target(query).refId(name).format(PromQueryFormat.Table).instant())
+      .overrideByName(name, [
+        { id: 'description', value: description },
+        { id: 'unit', value: unit },
+        { id: 'noValue', value: '-' },
+        ...((colors ?? states) ? coloring : []),
+      ]);
+  }
   return panel;
 }
 
@@ -126,23 +178,28 @@ function describe<P extends Panel>(panel: P, options: PanelOptions & { title: st
   return panel;
 }
 
-/**
- * Grafana gives a missing value the color of the base threshold, so that one is grey. The query
- * must be an instant query, because the last point of a range may be as old as the range.
- */
+/** The query must be an instant query, because the last point of a range may be as old as it. */
 function current<P extends stat.PanelBuilder | bargauge.PanelBuilder>(
   panel: P,
-  { colors = { blue: 0 } }: CurrentValue,
+  options: CurrentValue,
 ): P {
-  const steps = Object.entries(colors).map(([color, value]) => ({ color, value }));
-  const thresholds = new ThresholdsConfigBuilder()
-    .mode(ThresholdsMode.Absolute)
-    .steps([{ color: GREY, value: null }, ...steps]);
   panel
-    .thresholds(thresholds)
+    .thresholds(thresholdsOf(options))
     .colorScheme(new FieldColorBuilder().mode(FieldColorModeId.Thresholds))
     .reduceOptions(new common.ReduceDataOptionsBuilder().calcs(['last']));
   return panel;
+}
+
+/** Grafana gives a missing value the color of the base threshold, so that one is grey. */
+function thresholdsOf({ colors = { blue: 0 } }: CurrentValue): ThresholdsConfigBuilder {
+  const steps = Object.entries(colors).map(([color, value]) => ({ color, value }));
+  return new ThresholdsConfigBuilder()
+    .mode(ThresholdsMode.Absolute)
+    .steps([{ color: GREY, value: null }, ...steps]);
+}
+
+function mappingsOf({ states }: TileOptions): ValueMapping[] {
+  return states === undefined ? [] : [{ type: MappingType.ValueToText, options: states }];
 }
 
 function target(query: string): DataqueryBuilder {

@@ -3,7 +3,7 @@
 
 import { must } from '../../../src/lib/kernel/assert.ts';
 import type { Prometheus } from '../../harness/prometheus.ts';
-import type { Display } from './grafana-display.ts';
+import type { Display, Row } from './grafana-display.ts';
 import { DASHBOARDS, PANELS, type Panel } from './shipped-files.ts';
 
 const RANGE_SECONDS = 600;
@@ -33,8 +33,10 @@ export class DashboardView {
       __range: `${RANGE_SECONDS}s`,
       __rate_interval: RATE_INTERVAL,
     };
-    const { list } = must(DASHBOARDS[0], 'There is a dashboard').templating;
-    for (const { name, query, allValue } of list.filter(({ type }) => type === 'query')) {
+    for (const { name, type, query, allValue } of DASHBOARDS.flatMap(
+      (one) => one.templating.list,
+    )) {
+      if (type !== 'query' || name in variables) continue;
       const { selector = '', label } = LABEL_VALUES.exec(query)?.groups ?? {};
       const options = await sources.prometheus.get<string[]>(`label/${label}/values`, {
         'match[]': substitute(selector, variables),
@@ -49,20 +51,25 @@ export class DashboardView {
     const { prometheus, display } = this.#sources;
     const shown: Record<string, string> = {};
     for (const title of titles) {
-      const panel = must(
-        PANELS.find((one) => one.title === title),
-        `There is a panel ${title}`,
-      );
+      const panel = panelOf(title);
       const [query = ''] = this.#queriesOf(panel);
-      shown[title] = display(panel, await prometheus.query(query)).join(', ');
+      shown[title] = display.values(panel, await prometheus.query(query)).join(', ');
     }
     return shown;
   }
 
-  /** The queries of all panels that return no number: now, or for a graph in its time range. */
-  async emptyQueries(): Promise<readonly string[]> {
+  /** The rows of a table, each with its cells by the titles of their columns. */
+  async readTable(title: string): Promise<readonly Row[]> {
+    const { prometheus, display } = this.#sources;
+    const panel = panelOf(title);
+    const results = this.#queriesOf(panel).map((query) => prometheus.query(query));
+    return await display.rows(panel, await Promise.all(results));
+  }
+
+  /** The queries of the panels that return no number: now, or for a graph in its time range. */
+  async emptyQueries(panels = PANELS): Promise<readonly string[]> {
     const empty: string[] = [];
-    for (const panel of PANELS) {
+    for (const panel of panels) {
       for (const query of this.#queriesOf(panel)) {
         const samples = await this.#samples(panel, query);
         if (!samples.some(([, value]) => Number.isFinite(Number(value)))) {
@@ -92,6 +99,13 @@ export class DashboardView {
 }
 
 type Sample = readonly [time: number, value: string];
+
+function panelOf(title: string): Panel {
+  return must(
+    PANELS.find((one) => one.title === title),
+    `There is a panel ${title}`,
+  );
+}
 
 export function substitute(text: string, variables: Variables): string {
   return text.replace(/\$(\w+)/g, (_, name) => must(variables[name], `$${name} is defined`));

@@ -50,7 +50,16 @@ test('the dashboards link to each other and keep the variables and the time rang
   for (const { tags, links, templating } of DASHBOARDS) {
     assert.deepEqual(tags, ['matrixkv']);
     assert.partialDeepStrictEqual(links, [{ tags, includeVars: true, keepTime: true }]);
-    assert.deepEqual(templating, DASHBOARDS[0]?.templating);
+    // The last variable selects nodes or a keyspace.
+    assert.deepEqual(templating.list.slice(0, -1), DASHBOARDS[0]?.templating.list.slice(0, -1));
+  }
+});
+
+test('a query uses only the variables of its own dashboard', () => {
+  for (const { uid, panels, templating } of DASHBOARDS) {
+    const defined = templating.list.map(({ name }) => name);
+    for (const [, name = ''] of JSON.stringify(panels).matchAll(/\$\{?([a-z]\w*)/g))
+      assert.ok(defined.includes(name), `${uid} lacks $${name}`);
   }
 });
 

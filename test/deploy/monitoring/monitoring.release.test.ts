@@ -15,13 +15,14 @@ import { pause, until } from '../../harness/until.ts';
 import { DashboardView } from './dashboard-view.ts';
 import { repeat, startCoordinationLoad, startHotKey, startLoad } from './load.ts';
 import { type MonitoredCluster, startMonitoredCluster } from './monitored-cluster.ts';
-import { ALERT_NAMES, PANELS } from './shipped-files.ts';
+import { ALERT_NAMES, PANELS, TENANT_PANELS } from './shipped-files.ts';
 
 const WAIT = { withinMs: 90_000, pollMs: 500 };
 const SCRAPE_MS = 1_000;
 const DEMO = { cluster: 'demo', namespace: 'kv' };
 const STORED_KEYS = Array.from({ length: 100 }, (_, index) => `stored-${index}`);
-const TILES = PANELS.filter(({ type }) => type === 'stat');
+/** tenants.release.test.ts checks those of the tenants. */
+const TILES = PANELS.filter((panel) => panel.type === 'stat' && !TENANT_PANELS.includes(panel));
 const NO_DATA = 'No data (grey)';
 const COUNT = /^[1-9]\d* \(blue\)$/;
 const SECONDS = /^[\d.]+ (?:µs|ms|s|mins?) \(blue\)$/;
@@ -136,7 +137,9 @@ suite('Dashboards and alerts on a real cluster', { skip, timeout: 600_000 }, () 
   });
 
   test('a cluster without any data has only grey tiles and bars', async () => {
-    const titles = PANELS.filter(({ type }) => type !== 'timeseries').map(({ title }) => title);
+    const titles = PANELS.filter(({ type }) => type === 'stat' || type === 'bargauge').map(
+      ({ title }) => title,
+    );
     await untilShown(allOf(titles, /^No (?:operator )?data \(grey\)$/), { cluster: 'missing' });
   });
 

@@ -23,12 +23,17 @@ export interface Variable {
 /** A row has only an id, a type, a title and a position. */
 export interface Panel {
   readonly id: number;
-  readonly type: 'row' | 'stat' | 'bargauge' | 'timeseries';
+  readonly type: 'row' | 'stat' | 'bargauge' | 'table' | 'timeseries';
   readonly title: string;
   readonly gridPos: Readonly<Record<'x' | 'y' | 'w' | 'h', number>>;
   readonly description: string;
-  readonly targets: readonly { readonly expr: string; readonly instant: boolean }[];
+  readonly targets: readonly {
+    readonly refId: string;
+    readonly expr: string;
+    readonly instant: boolean;
+  }[];
   readonly fieldConfig: { readonly defaults: { readonly unit?: string } };
+  readonly transformations?: readonly object[];
   readonly options: { readonly reduceOptions?: object };
 }
 
@@ -46,6 +51,10 @@ export const DASHBOARDS: readonly Dashboard[] = readdirSync(join(CHART, 'dashboa
 
 export const PANELS: readonly Panel[] = DASHBOARDS.flatMap(({ panels }) =>
   panels.filter(({ type }) => type !== 'row'),
+);
+
+export const TENANT_PANELS: readonly Panel[] = PANELS.filter((panel) =>
+  DASHBOARDS.some(({ uid, panels }) => uid === 'matrixkv-tenants' && panels.includes(panel)),
 );
 
 export const RULES: readonly Rule[] = parse(

@@ -16,6 +16,7 @@ const VARIABLES = {
   namespace: NAMESPACE,
   cluster: NAME,
   node: '.*',
+  keyspace: 'red',
   __range: '1h',
   __rate_interval: '2m',
 };
