@@ -35,6 +35,7 @@ spec:
         - {name: Saved, type: date, jsonPath: .status.restorable.until}
         - {name: Oldest, type: date, jsonPath: .status.restorable.from, priority: 1}
         - {name: Protected, type: string, jsonPath: '.status.conditions[?(@.type=="Protected")].status', priority: 1}
+        - {name: Moving, type: string, jsonPath: '.status.conditions[?(@.type=="Moving")].reason', priority: 1}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
@@ -47,9 +48,9 @@ spec:
               message: 'metadata.name must start with a letter, and have at most 58 characters from a-z, 0-9 and -'
             - rule: >-
                 self.spec.cluster == oldSelf.spec.cluster || !has(oldSelf.status) || !has(oldSelf.status.conditions)
-                || oldSelf.status.conditions.exists(c, c.reason in ['ClusterNotFound', 'ClusterVersionTooLow'])
+                || has(oldSelf.status.cluster) || oldSelf.status.conditions.exists(c, c.reason in ['ClusterNotFound', 'ClusterVersionTooLow'])
               fieldPath: .spec.cluster
-              message: 'is immutable once the cluster was found, because the data does not move: delete the MatrixKVKeyspace and create it again'
+              message: 'is immutable, because only a keyspace in the namespace of its cluster can move, once status.cluster names that cluster'
           properties:
             apiVersion: {type: string}
             kind: {type: string}
@@ -64,7 +65,8 @@ spec:
                   maxLength: 104
                   description: >-
                     The MatrixKVCluster that stores the keyspace: its name, or NAMESPACE/NAME if it is in another namespace and lists this
-                    one in allowedNamespaces. Immutable, unless the reason of Ready is ClusterNotFound or ClusterVersionTooLow.
+                    one in allowedNamespaces. A change moves the keyspace to another cluster of its own namespace. A cluster of another
+                    namespace is immutable, unless the reason of Ready is ClusterNotFound or ClusterVersionTooLow.
                   x-kubernetes-validations:
                     - rule: self.matches('^([a-z0-9][-a-z0-9]{0,62}/)?[a-z]([-a-z0-9]{0,38}[a-z0-9])?$')
                       message: 'must be the name of a MatrixKVCluster in the same namespace, or NAMESPACE/NAME'
@@ -130,6 +132,9 @@ spec:
                     keys: {type: integer, format: int64, description: The number of keys.}
                     requestsPerSecond: {type: integer, format: int64, description: The request rate over a few seconds.}
                     observedAt: {type: string, format: date-time, description: When the figures were last rewritten.}
+                cluster: {type: string, description: 'The cluster that has the keyspace, if it is in this namespace. It differs from spec.cluster until a move has switched.'}
+                movingTo: {type: string, description: The cluster to which the keyspace is moving.}
+                movingFrom: {type: string, description: 'The cluster from which the keyspace has moved, until its copy there is deleted.'}
                 restorable:
                   type: object
                   description: The period that the backups of the keyspace cover. It is refreshed every five minutes, and absent if no backup is known to hold the keyspace.
@@ -147,7 +152,7 @@ spec:
                     type: object
                     required: [type, status, lastTransitionTime, reason, message]
                     properties:
-                      type: {type: string, maxLength: 316, description: 'Ready, Full, BackedUp or Protected.'}
+                      type: {type: string, maxLength: 316, description: 'Ready, Full, BackedUp, Protected or Moving.'}
                       status: {type: string, enum: ['True', 'False', Unknown], description: Whether the condition holds.}
                       observedGeneration: {type: integer, format: int64, minimum: 0, description: The metadata.generation that the condition describes.}
                       lastTransitionTime: {type: string, format: date-time, description: When the status last changed.}

@@ -19,6 +19,7 @@ import { findCredentials } from './kube/credentials.ts';
 import { KINDS } from './kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from './kube/object-key.ts';
 import { DROPPED_LOG_LINES, LOOP_DELAY, OPERATOR_METRICS } from './metrics.ts';
+import { advanceMove } from './move/advance-move.ts';
 import { Watches } from './observe/watches.ts';
 import { EventRecorder } from './runtime/event-recorder.ts';
 import { Health, startHealthServer } from './runtime/health.ts';
@@ -104,6 +105,7 @@ async function run(config: OperatorConfig, program: ProgramObserver): Promise<vo
     observeCluster: (key) => controller.observe(key),
     requeueCluster: (key) => queue.add(formatKey(key)),
     backedUpOf: (resource) => backups.backedUpOf(resource),
+    advanceMove: (input) => advanceMove(input, { ...config, kube: api, database }),
   });
   const health = new Health({ clock, observer, caches: watches.caches, lease });
   const server = await startHealthServer({

@@ -35,6 +35,7 @@ const RSA = {
   publicExponent: Uint8Array.of(1, 0, 1),
   hash: 'SHA-256',
 } as const;
+type KeyAlgorithm = typeof ALGORITHM | typeof RSA;
 const { keyCertSign, cRLSign, digitalSignature } = x509.KeyUsageFlags;
 
 /** With `isRsa`, the key is in PKCS #1, for other programs that can read nothing else. */
@@ -57,20 +58,21 @@ export async function createAuthority(
   return toKeyPair(certificate, keys.privateKey);
 }
 
-/** The authority must have a P-256 key. */
+/** The authority must have a P-256 or an RSA key. */
 export async function issueCertificate(
   authority: KeyPair,
   request: CertificateRequest,
 ): Promise<KeyPair> {
   const issuer = new x509.X509Certificate(authority.cert);
   const keys = await (request.key === undefined ? generateKeys() : importKeys(request.key));
+  const algorithm = createPrivateKey(authority.key).asymmetricKeyType === 'rsa' ? RSA : ALGORITHM;
   const certificate = await x509.X509CertificateGenerator.create({
     ...datesOf(request),
     subject: [...(request.unit ? [{ OU: [request.unit] }] : []), { CN: [request.commonName] }],
     issuer: issuer.subjectName,
-    signingAlgorithm: ALGORITHM,
+    signingAlgorithm: algorithm,
     publicKey: keys.publicKey,
-    signingKey: (await importKeys(authority.key)).privateKey,
+    signingKey: (await importKeys(authority.key, algorithm)).privateKey,
     extensions: [
       new x509.BasicConstraintsExtension(false, undefined, true),
       new x509.KeyUsagesExtension(digitalSignature, true),
@@ -88,18 +90,19 @@ export async function issueCertificate(
   return toKeyPair(certificate, keys.privateKey);
 }
 
-function generateKeys(
-  algorithm: typeof ALGORITHM | typeof RSA = ALGORITHM,
-): Promise<CryptoKeyPair> {
+function generateKeys(algorithm: KeyAlgorithm = ALGORITHM): Promise<CryptoKeyPair> {
   return crypto.subtle.generateKey(algorithm, true, ['sign', 'verify']);
 }
 
-async function importKeys(pem: string): Promise<CryptoKeyPair> {
+async function importKeys(
+  pem: string,
+  algorithm: KeyAlgorithm = ALGORITHM,
+): Promise<CryptoKeyPair> {
   const pkcs8 = createPrivateKey(pem).export({ type: 'pkcs8', format: 'der' });
   const spki = createPublicKey(pem).export({ type: 'spki', format: 'der' });
   return {
-    privateKey: await crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, true, ['sign']),
-    publicKey: await crypto.subtle.importKey('spki', spki, ALGORITHM, true, ['verify']),
+    privateKey: await crypto.subtle.importKey('pkcs8', pkcs8, algorithm, true, ['sign']),
+    publicKey: await crypto.subtle.importKey('spki', spki, algorithm, true, ['verify']),
   };
 }
 

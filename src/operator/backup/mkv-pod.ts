@@ -42,6 +42,22 @@ export interface MkvPodInput {
   readonly platformAssignsUserIds: boolean;
 }
 
+interface CommandPodInput
+  extends Pick<
+    MkvPodInput,
+    'cluster' | 'isService' | 'accountPullSecrets' | 'imageRepository' | 'platformAssignsUserIds'
+  > {
+  /** The kubelet expands variables in them. */
+  readonly args: readonly string[];
+  readonly accesses: readonly Access[];
+  readonly metadata: JsonObject;
+  /** The resources and the scheduling fields. */
+  readonly pod?: JsonObject;
+  readonly serviceAccountName?: string | undefined;
+}
+
+type Client = Pick<MkvPodInput, 'cluster' | 'tenant'>;
+
 /** What the pod needs to access the backup location, the encryption key or the cluster. */
 interface Access {
   readonly args?: readonly string[];
@@ -67,26 +83,48 @@ const NO_NODE_ROLE = { name: 'AWS_EC2_METADATA_DISABLED', value: 'true' };
 export function mkvPod(input: MkvPodInput): JsonObject {
   const { spec, cluster, command, options, isService = false, isVerification = false } = input;
   const { location, pod } = spec;
-  const { image, pullPolicy, pullSecrets } = nodeImageOf(cluster, input.imageRepository);
-  const accesses = [
+  const accesses: readonly Access[] = [
     ...storageAccess(input),
     ...(isVerification ? [] : [clusterAccess(input)]),
     // A variable, because the mkv of 0.2.0 would reject an option that it does not know.
     ...(input.schedule ? [{ env: [variable('MKV_SCHEDULE', input.schedule)] }] : []),
+    ...(isService ? [{ env: [POD_IP] }] : []),
   ];
   const args = [...command, ...accesses.flatMap((access) => access.args ?? []), ...options];
-  const mounts = accesses.flatMap((access) => access.mounts ?? []);
   const report = isService
     ? `--metrics-listen=[$(POD_IP)]:${FOLLOWER_PORT}`
     : '--result-file=/dev/termination-log';
+  const volume = volumeLabelsOf(location);
+  const affinity = volume
+    ? withVolumeAffinity(part(pod, 'affinity'), { volume, isRequired: isVerification })
+    : pod['affinity'];
+  const follows = isService && { [LABELS.follows]: cluster.metadata.name };
+  return commandPod({
+    ...input,
+    args: [...args.map(literal), report],
+    accesses,
+    metadata: {
+      labels: { ...part(pod, 'labels'), ...volume, ...follows, ...input.labels },
+      annotations: { ...part(pod, 'annotations'), ...input.annotations },
+    },
+    pod: { ...pod, affinity },
+    serviceAccountName: location.type === 's3' ? location.serviceAccountName : undefined,
+  });
+}
+
+/** A pod that runs mkv from the image of the cluster's nodes. */
+export function commandPod(input: CommandPodInput): JsonObject {
+  const { accesses, metadata, pod = {}, isService = false } = input;
+  const { image, pullPolicy, pullSecrets } = nodeImageOf(input.cluster, input.imageRepository);
+  const mounts = accesses.flatMap((access) => access.mounts ?? []);
   const container = {
     name: MKV_CONTAINER,
     image,
     imagePullPolicy: pullPolicy,
     command: ['mkv'],
-    args: [...args.map(literal), report],
+    args: input.args,
     ...(isService && { ports: [{ name: 'metrics', containerPort: FOLLOWER_PORT }] }),
-    env: [...accesses.flatMap((access) => access.env ?? []), ...(isService ? [POD_IP] : [])],
+    env: accesses.flatMap((access) => access.env ?? []),
     // A crash, or an image without the command, leaves its cause only in the log.
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: pod['resources'] ?? { requests: { cpu: '100m', memory: '256Mi' } },
@@ -97,22 +135,13 @@ export function mkvPod(input: MkvPodInput): JsonObject {
       readOnly: !isWritable,
     })),
   };
-  const { nodeSelector, tolerations, priorityClassName } = pod;
-  const volume = volumeLabelsOf(location);
-  const affinity = volume
-    ? withVolumeAffinity(part(pod, 'affinity'), { volume, isRequired: isVerification })
-    : pod['affinity'];
-  const follows = isService && { [LABELS.follows]: cluster.metadata.name };
+  const { nodeSelector, affinity, tolerations, priorityClassName } = pod;
   return {
-    metadata: {
-      labels: { ...part(pod, 'labels'), ...volume, ...follows, ...input.labels },
-      annotations: { ...part(pod, 'annotations'), ...input.annotations },
-    },
+    metadata,
     spec: {
       // Each attempt of a Job gets its own pod, which keeps its log and its termination message.
       restartPolicy: isService ? 'Always' : 'Never',
-      serviceAccountName:
-        (location.type === 's3' && location.serviceAccountName) || DEFAULT_ACCOUNT,
+      serviceAccountName: input.serviceAccountName || DEFAULT_ACCOUNT,
       automountServiceAccountToken: false,
       enableServiceLinks: false,
       securityContext: podSecurity(input),
@@ -150,12 +179,20 @@ function storageAccess(input: MkvPodInput): readonly Access[] {
   return [{ ...(location.type === 's3' ? bucketAccess(location) : volume), args }, keyAccess(spec)];
 }
 
-function clusterAccess({ cluster, tenant }: MkvPodInput): Access {
+export function clusterAccess(client: Client): Access {
+  const { url, directory, mounts } = reachCluster(client, 'tls');
+  const tls = directory === undefined ? [] : [variable('MKV_TLS_DIR', directory)];
+  return { env: [variable('MKV_ENDPOINT', url), ...tls], mounts };
+}
+
+/** With TLS, the client's files are in `directory`, where the volume is mounted. */
+export function reachCluster(
+  { cluster, tenant }: Client,
+  volume: string,
+): { readonly url: string; readonly directory?: string; readonly mounts: readonly Mount[] } {
   const { name, namespace = 'default' } = cluster.metadata;
   const address = `${name}.${namespace}.svc:${CLIENT_PORT}`;
-  if (!usesTls(cluster)) {
-    return { env: [variable('MKV_ENDPOINT', `http://${address}`)] };
-  }
+  if (!usesTls(cluster)) return { url: `http://${address}`, mounts: [] };
   const items = (...keys: string[]): JsonObject[] => keys.map((key) => ({ key, path: key }));
   const sources = [
     {
@@ -166,10 +203,8 @@ function clusterAccess({ cluster, tenant }: MkvPodInput): Access {
     },
     { configMap: { name: trustName(cluster), items: items(TLS_KEYS.ca) } },
   ];
-  return {
-    env: [variable('MKV_ENDPOINT', `https://${address}`), variable('MKV_TLS_DIR', `${MOUNTS}/tls`)],
-    mounts: [{ name: 'tls', source: { projected: { sources } } }],
-  };
+  const mounts = [{ name: volume, source: { projected: { sources } } }];
+  return { url: `https://${address}`, directory: `${MOUNTS}/${volume}`, mounts };
 }
 
 function bucketAccess(location: S3Location): Access {

@@ -4,7 +4,7 @@ import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { LABELS } from '../cluster/names.ts';
 import { belongsTo } from '../cluster/ownership.ts';
 import { secretName } from '../cluster/tls-names.ts';
-import { objectName } from '../keyspace/resource.ts';
+import { type MatrixKVKeyspace, objectName } from '../keyspace/resource.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { hashOf } from '../objects/hash.ts';
@@ -84,15 +84,16 @@ export function tenantNameOf(resource: Resource): string | undefined {
     : undefined;
 }
 
-/** The Secret with the client certificate of the pods. */
+/** The Secret with the pods' certificate. That of a moving tenant works only for etcd's API. */
 export function clientSecretName({
   cluster,
   tenant,
 }: {
   readonly cluster: MatrixKVCluster;
-  readonly tenant?: KubeObject | undefined;
+  readonly tenant?: MatrixKVKeyspace | undefined;
 }): string {
-  return tenant === undefined ? secretName(cluster, 'operator') : objectName(tenant);
+  const isUsable = tenant !== undefined && tenant.status?.movingTo === undefined;
+  return isUsable ? objectName(tenant) : secretName(cluster, 'operator');
 }
 
 /** The name of the CronJob or Deployment of a backup, or of the Job of a restore. */

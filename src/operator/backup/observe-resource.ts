@@ -147,7 +147,7 @@ async function askPod(
 
 export async function readPullSecrets(
   cluster: MatrixKVCluster,
-  { kube, imageRepository }: Sources,
+  { kube, imageRepository }: Pick<Sources, 'kube' | 'imageRepository'>,
 ): Promise<BackupWorld['accountPullSecrets']> {
   const name = nodeImageOf(cluster, imageRepository).serviceAccountName;
   const { namespace } = cluster.metadata;

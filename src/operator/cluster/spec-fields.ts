@@ -25,12 +25,13 @@ export function text(object: JsonObject, name: string): string | undefined {
   return typeof value === 'string' && value !== '' ? value : undefined;
 }
 
-/** The MatrixKVCluster that a keyspace, backup or restore belongs to, as its spec names it. */
-export function clusterNameOf({ spec = {} }: KubeObject & { readonly spec?: JsonObject }): string {
-  return text(spec, 'cluster') ?? '';
+/** The MatrixKVCluster of a keyspace, backup or restore. A keyspace leaves it only by a move. */
+export function clusterNameOf(resource: KubeObject): string {
+  const nameIn = (name: string): string | undefined => text(part({ ...resource }, name), 'cluster');
+  return nameIn('status') ?? nameIn('spec') ?? '';
 }
 
-/** Resolves `spec.cluster`. Only a keyspace may name another namespace, as `NAMESPACE/NAME`. */
+/** Resolves that name. Only a keyspace may name another namespace, as `NAMESPACE/NAME`. */
 export function clusterKeyOf(resource: KubeObject): ObjectKey {
   const { name, namespace = resource.metadata.namespace } = parseKey(clusterNameOf(resource));
   return { namespace, name };

@@ -29,6 +29,9 @@ export const TLS_ANNOTATIONS = {
 /** Marks a cluster that has had a MatrixKVKeyspace. Only its certificate gets keyspace names. */
 export const KEYSPACES_ANNOTATION = 'matrixkv.io/keyspaces';
 
+/** On the Service of a keyspace: the cluster that needs its names before it gets the keyspace. */
+export const MOVING_TO_ANNOTATION = 'matrixkv.io/moving-to';
+
 /** The name label of a keyspace's objects. It differs from a cluster's, so none adopts them. */
 export const KEYSPACE_APPLICATION = 'matrixkv-keyspace';
 

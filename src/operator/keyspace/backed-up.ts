@@ -17,6 +17,11 @@ export const WITHOUT_CLUSTER: BackedUp = {
   finding: unknown({ reason: 'NotReported', message: 'the cluster was not found' }),
 };
 
+/** The backups of the former cluster no longer count. */
+export const JUST_MOVED: BackedUp = {
+  finding: unknown({ reason: 'NotReported', message: 'the keyspace has just moved' }),
+};
+
 /** Shorter than the interval of the periodic reconcile, so that each of those writes once. */
 const REWRITE_MS = 4 * MINUTE_MS;
 /** Longer than that interval, so that steady progress causes no further reconcile. */

@@ -2,7 +2,7 @@
 
 import { USER } from '../../lib/api/admin/auth.ts';
 import { readKeyspaceStatus } from '../../lib/api/keyspace/keyspace-codec.ts';
-import type { KeyspaceChanges } from '../../lib/api/keyspace/keyspace-service.ts';
+import type { KeyspaceChanges, KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
 import { listOf } from '../../lib/kernel/json-shape.ts';
 import { type DatabaseClient, NotFoundError } from '../database/database-client.ts';
 import type { NodeEndpoint } from '../database/database-view.ts';
@@ -21,7 +21,7 @@ export async function readStored(target: KeyspaceTarget): Promise<Stored> {
   return { keyspace, users };
 }
 
-export function readKeyspace(target: KeyspaceTarget): Promise<Stored['keyspace']> {
+export function readKeyspace(target: KeyspaceTarget): Promise<KeyspaceStatus | undefined> {
   const call = { method: 'GET', path: `/v1/keyspaces/${target.keyspace}` } as const;
   return target.database.request(target.node, call).then(readKeyspaceStatus, ignoreNotFound);
 }
@@ -43,6 +43,12 @@ export async function readAllUsers({
 export async function deleteKeyspace({ database, node, keyspace }: KeyspaceTarget): Promise<void> {
   const path = `/v1/keyspaces/${keyspace}`;
   await database.request(node, { method: 'DELETE', path }).catch(ignoreNotFound);
+}
+
+/** Fails unless the keyspace is loading from this source, or gone. */
+export async function discardKeyspace(target: KeyspaceTarget, source: string): Promise<void> {
+  const path = `/v1/keyspaces/${target.keyspace}/discard`;
+  await target.database.request(target.node, { method: 'POST', path, query: { source } });
 }
 
 export async function createKeyspace(

@@ -6,7 +6,7 @@ import { AssertionError, must, unreachable } from '../../lib/kernel/assert.ts';
 import type { Clock } from '../../lib/kernel/clock.ts';
 import type { JsonObject } from '../../lib/kernel/json-reader.ts';
 import { authoritiesIn } from '../../lib/tls/chain.ts';
-import { createAuthority } from '../../lib/tls/issue.ts';
+import { createAuthority, issueCertificate } from '../../lib/tls/issue.ts';
 import { findAllowed } from '../cluster/allowed-namespaces.ts';
 import type { MatrixKVCluster } from '../cluster/custom-resource.ts';
 import { clusterKeyOf, clusterNameOf, HOUR_MS, MINUTE_MS } from '../cluster/spec-fields.ts';
@@ -24,7 +24,7 @@ import type { EventRecorder } from '../runtime/event-recorder.ts';
 import { type Finding, no, yes } from '../status/finding.ts';
 import { isStopped } from '../status/restore-status.ts';
 import type { StatusGauges } from '../status/status-gauges.ts';
-import { type BackedUp, settle, WITHOUT_CLUSTER } from './backed-up.ts';
+import { type BackedUp, JUST_MOVED, settle, WITHOUT_CLUSTER } from './backed-up.ts';
 import { withdrawDecision } from './decisions.ts';
 import { fullConditionOf, NOT_REPORTED } from './full-condition.ts';
 import { deleteIssuerObjects, inClusterNamespace, isCertificateOf } from './issuer-objects.ts';
@@ -47,6 +47,13 @@ import { existingIn, type KeyspaceAction, type KeyspaceWorld, stateIn } from './
 import { describeUnavailable, observeKeyspace } from './observe-keyspace.ts';
 import { mayDelete, needsRelease } from './ownership.ts';
 import {
+  isMoving,
+  lastProgressOf,
+  type MoveInput,
+  type MoveProgress,
+  wantedClusterOf,
+} from './place.ts';
+import {
   describeCappedQuota,
   describeForeign,
   describeOversizedKey,
@@ -64,6 +71,7 @@ import {
   newUserOf,
   objectName,
   STORED_IN,
+  SWITCH_TO,
 } from './resource.ts';
 import { describeUnready, isProvided } from './shown-state.ts';
 import { settleUsage, usageAt } from './shown-usage.ts';
@@ -86,6 +94,7 @@ export interface KeyspaceControllerOptions {
   readonly requeueCluster: (key: ObjectKey) => void;
   /** Sends no request. Returns undefined until the backups of the cluster are known. */
   readonly backedUpOf: (resource: MatrixKVKeyspace) => BackedUp | undefined;
+  readonly advanceMove: (input: MoveInput) => Promise<MoveProgress>;
 }
 
 interface Context extends KeyspaceControllerOptions {
@@ -93,6 +102,7 @@ interface Context extends KeyspaceControllerOptions {
   resource: MatrixKVKeyspace;
   /** As far as this reconcile has got. */
   observed: Observed;
+  move: MoveProgress;
 }
 
 const REQUEUE_BUSY_MS = 10_000;
@@ -117,14 +127,20 @@ export async function reconcileKeyspace(
     return undefined;
   }
   const observed = { full: NOT_REPORTED, usage: resource.status?.usage };
-  const context: Context = { ...options, resource, observed };
+  const context: Context = { ...options, resource, observed, move: lastProgressOf(resource) };
   let cluster: World | undefined;
   let ready: Finding | undefined;
   let backedUp: BackedUp | undefined;
   try {
     cluster = await findCluster(context);
-    backedUp = cluster ? options.backedUpOf(resource) : WITHOUT_CLUSTER;
-    ready = await (isDeleted ? finalize(cluster, context) : provide(cluster, context));
+    context.move = cluster ? await moveIfWanted(cluster, context) : { place: {} };
+    const { place, finding } = context.move;
+    if (place.movingFrom !== undefined) {
+      [ready, backedUp] = [no('Moving', finding?.message ?? ''), JUST_MOVED];
+    } else {
+      backedUp = cluster ? options.backedUpOf(resource) : WITHOUT_CLUSTER;
+      ready = await (isDeleted ? finalize(cluster, context) : provide(cluster, context));
+    }
   } catch (error) {
     if (error instanceof AssertionError) throw error;
     ready = no('Retrying', describeFailure(error));
@@ -133,10 +149,17 @@ export async function reconcileKeyspace(
   exportReady(key, { ...options, ready, cluster });
   if (ready === undefined) return undefined;
   const found = { ...context.observed, ready, backedUp: settle(resource, backedUp), cluster };
-  await writeStatus(found, context);
+  await writeStatus({ ...found, move: context.move }, context);
+  if (isMoving(context.move.place) || context.move.finding) return moveDelayMs(context.move);
   if (!isProvided(ready)) return retryDelayMs(ready, context);
   // A short-lived certificate must be renewed before its last sixth begins.
   return Math.min(REQUEUE_IDLE_MS, (cluster?.tls?.spec.durationMs ?? Infinity) / 12);
+}
+
+/** No watch reports that the target has opened, and writes fail until the operator notices it. */
+function moveDelayMs({ finding }: MoveProgress): number {
+  const needsUser = finding?.status !== 'True' || finding.reason === 'WaitingForClients';
+  return needsUser ? REQUEUE_BUSY_MS : REQUEUE_BRIEF_MS_MIN;
 }
 
 /** A brief wait is polled at a tenth of its duration, so one that is stuck slows down. */
@@ -157,6 +180,22 @@ async function findCluster(context: Context): Promise<World | undefined> {
     if (!cluster || !findAllowed(cluster, resource.metadata.namespace)) return undefined;
   }
   return await context.observeCluster(key);
+}
+
+async function moveIfWanted(cluster: World, context: Context): Promise<MoveProgress> {
+  const { resource } = context;
+  if (isCrossNamespace(resource)) return { place: {} };
+  const { name, namespace } = cluster.cluster.metadata;
+  const isWanted = resource.status?.cluster !== undefined && wantedClusterOf(resource) !== name;
+  if (!isWanted && !isMoving(context.move.place)) return { place: { cluster: name } };
+  return await context.advanceMove({
+    resource,
+    cluster,
+    observeCluster: (other) => context.observeCluster({ namespace, name: other }),
+    surveys: context.surveys,
+    backedUpOf: context.backedUpOf,
+    execute: (action, of) => execute(action, { cluster: of, context }),
+  });
 }
 
 function describeNotFound(resource: MatrixKVKeyspace): Finding {
@@ -226,7 +265,7 @@ function observedIn(world: KeyspaceWorld, { surveys, clock }: Context): Observed
 
 /** The access of a former owner ends first, whatever else stops this resource. */
 async function observeReleased(cluster: World, context: Context): Promise<KeyspaceWorld> {
-  const input = { resource: context.resource, cluster };
+  const input = { resource: context.resource, cluster, destination: context.move.destination };
   const world = await observeKeyspace(input, context);
   const existing = existingIn(world);
   if (existing === undefined || cluster.spec.isPaused || !needsRelease(world, existing))
@@ -244,6 +283,7 @@ async function finalize(
   context: Context,
 ): Promise<Finding | undefined> {
   const { resource, kube } = context;
+  if (isMoving(context.move.place)) return no('Revoking', 'the move is being canceled');
   if (cluster !== undefined) {
     if (trustedDatabaseOf(cluster) === undefined) {
       return no('Revoking', describeUnavailable(cluster).message);
@@ -282,6 +322,15 @@ async function execute(
       const { pair } = await signCertificate(request, { ...context, cluster: cluster.cluster });
       return write(withKeyPair(action.object, pair), { ...context, cluster });
     }
+    case 'issue-bridge': {
+      const { commonName, uri, durationMs } = action.profile;
+      const names = { commonName, uris: [uri], hosts: [], isClientOnly: true };
+      const dates = validity(context.clock, durationMs);
+      const pair = await issueCertificate(action.authority, { ...names, ...dates });
+      return write(withKeyPair(action.object, pair), { ...context, cluster });
+    }
+    case 'withdraw-switch':
+      return patchMetadata(context, { annotations: { [SWITCH_TO]: null } });
     case 'create-authority':
       return createClientAuthority(cluster, context);
     case 'trust':
@@ -386,8 +435,13 @@ async function writeStatus(
     const type = hasEnded ? 'Normal' : 'Warning';
     events.record({ about: resource, type, reason: full.reason, message: full.message });
   }
+  const moving = found.move.finding;
+  if (moving !== undefined && moving.reason !== conditionOf(resource, 'Moving')?.reason) {
+    const type = moving.status === 'True' ? 'Normal' : 'Warning';
+    events.record({ about: resource, type, reason: moving.reason, message: moving.message });
+  }
   const { reason, message } = ready;
   if (reason === conditionOf(resource, 'Ready')?.reason) return;
-  const isExpected = isProvided(ready) || reason === 'WaitingForNodes';
+  const isExpected = isProvided(ready) || ['WaitingForNodes', 'Moving'].includes(reason);
   events.record({ about: resource, type: isExpected ? 'Normal' : 'Warning', reason, message });
 }

@@ -6,7 +6,7 @@ import type { KeyPair } from '../../lib/tls/pem.ts';
 import { CLIENT_PORT, LABELS, MANAGER, selectorOf } from '../cluster/names.ts';
 import { referenceTo } from '../cluster/ownership.ts';
 import { clusterKeyOf } from '../cluster/spec-fields.ts';
-import { type CertificateProfile, TLS_KEYS } from '../cluster/tls-names.ts';
+import { type CertificateProfile, MOVING_TO_ANNOTATION, TLS_KEYS } from '../cluster/tls-names.ts';
 import type { TlsSpec } from '../cluster/tls-spec.ts';
 import { KINDS, type Kind } from '../kube/kube-client.ts';
 import type { KubeObject, Secret } from '../kube/objects.ts';
@@ -32,14 +32,17 @@ export const SECRET_KEYS = ['endpoints', TLS_KEYS.ca, TLS_KEYS.cert, TLS_KEYS.ke
 export const AUTHORITY_KEY = 'ca.key';
 
 /** The target is the client port, so the cluster's NetworkPolicy applies unchanged. */
-export function serviceOf({ resource, cluster }: KeyspaceInput): KubeObject {
+export function serviceOf({ resource, cluster, destination }: KeyspaceInput): KubeObject {
   const spec = {
     selector: selectorOf(cluster.cluster, 'data'),
     ports: [
       { name: 'etcd', port: ETCD_PORT, protocol: 'TCP', appProtocol: 'tcp', targetPort: 'http' },
     ],
   };
-  return owned(resource, { kind: KINDS.service, body: { spec } });
+  const service = owned(resource, { kind: KINDS.service, body: { spec } });
+  if (destination === undefined) return service;
+  const annotations = { [MOVING_TO_ANNOTATION]: destination.cluster.metadata.name };
+  return { ...service, metadata: { ...service.metadata, annotations } };
 }
 
 /** Without `ca`, the endpoint is plain HTTP. The type is always Opaque, because it is immutable. */
@@ -54,12 +57,16 @@ export function withKeyPair(secret: Secret, { cert, key }: KeyPair): Secret {
   return { ...secret, data: { ...secret.data, ...pair } };
 }
 
+/** The authorities of every node that a client may reach. */
+export function trustedPemOf({ cluster, destination }: KeyspaceInput): string {
+  const trusted = [cluster, destination].flatMap((one) => one?.tls?.trusted ?? []);
+  return [...new Set(trusted.map(({ pem }) => pem))].join('');
+}
+
 /** Puts the client CA first: Kamaji signs with the first entry, and verifies nodes with all. */
-export function authoritySecretOf(
-  { resource, cluster }: KeyspaceInput,
-  { cert, key }: KeyPair,
-): Secret {
-  const bundle = [cert, ...(cluster.tls?.trusted ?? []).map(({ pem }) => pem)].join('');
+export function authoritySecretOf(input: KeyspaceInput, { cert, key }: KeyPair): Secret {
+  const { resource } = input;
+  const bundle = cert + trustedPemOf(input);
   const data = { [TLS_KEYS.ca]: encode(bundle), [AUTHORITY_KEY]: encode(key) };
   const name = authoritySecretName(resource);
   return owned(resource, { kind: KINDS.secret, name, body: { data } });

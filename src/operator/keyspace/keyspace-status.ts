@@ -7,6 +7,7 @@ import { withTimes } from '../status/conditions.ts';
 import type { Finding } from '../status/finding.ts';
 import { describeProtection } from '../status/protection.ts';
 import type { BackedUp } from './backed-up.ts';
+import { isMoving, type MoveProgress } from './place.ts';
 import type { MatrixKVKeyspace, Usage } from './resource.ts';
 import { READ_ONLY, shownStateOf } from './shown-state.ts';
 
@@ -21,10 +22,11 @@ export interface Found extends Observed {
   readonly ready: Finding;
   readonly backedUp: BackedUp | undefined;
   readonly cluster: World | undefined;
+  readonly move: MoveProgress;
 }
 
 export function statusOf(
-  { ready, full, state, usage, backedUp, cluster }: Found,
+  { ready, full, state, usage, backedUp, cluster, move }: Found,
   { resource, now }: { readonly resource: MatrixKVKeyspace; readonly now: number },
 ): NonNullable<MatrixKVKeyspace['status']> {
   const findings = {
@@ -32,6 +34,7 @@ export function statusOf(
     Full: full,
     ...(backedUp && { BackedUp: backedUp.finding }),
     ...(cluster && { Protected: describeProtection(cluster) }),
+    ...(move.finding && { Moving: move.finding }),
   };
   // Backups take the time of ReadOnly as one at which the keyspace existed, so it starts again.
   const isFrozen =
@@ -42,6 +45,8 @@ export function statusOf(
   const before = { ...resource, status: { conditions: conditions ?? [] } };
   return {
     observedGeneration: resource.metadata.generation ?? 0,
+    // The CRD lets the spec name another cluster in place of one that is too old.
+    ...((ready.reason !== 'ClusterVersionTooLow' || isMoving(move.place)) && move.place),
     state: shownStateOf(ready, state),
     ...(usage && { usage }),
     ...(backedUp?.period && { restorable: backedUp.period }),

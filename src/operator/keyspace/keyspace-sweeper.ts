@@ -241,8 +241,9 @@ export class KeyspaceSweeper {
 
 function isServed(resource: MatrixKVKeyspace, cluster: MatrixKVCluster): boolean {
   const { namespace, deletionTimestamp, finalizers } = resource.metadata;
+  const destination = { namespace, name: resource.status?.movingTo ?? '' };
   return (
-    formatKey(clusterKeyOf(resource)) === formatKey(keyOf(cluster)) &&
+    [clusterKeyOf(resource), destination].map(formatKey).includes(formatKey(keyOf(cluster))) &&
     (namespace === cluster.metadata.namespace || findAllowed(cluster, namespace) !== undefined) &&
     (deletionTimestamp === undefined || finalizers?.includes(FINALIZER) === true)
   );

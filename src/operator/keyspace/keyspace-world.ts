@@ -7,6 +7,7 @@ import type {
   KeyspaceStatus,
 } from '../../lib/api/keyspace/keyspace-service.ts';
 import { type KeyspaceState, stateOf } from '../../lib/api/keyspace/keyspace-state.ts';
+import type { KeyPair } from '../../lib/tls/pem.ts';
 import type { CertificateProfile } from '../cluster/tls-names.ts';
 import type { Certificate, KubeObject, Secret } from '../kube/objects.ts';
 import type { World } from '../model/world.ts';
@@ -15,6 +16,8 @@ import type { MatrixKVKeyspace } from './resource.ts';
 import { storedNameOf } from './stored-name.ts';
 
 export interface KeyspaceInput {
+  /** The cluster to which the keyspace is moving. */
+  readonly destination?: World | undefined;
   readonly resource: MatrixKVKeyspace;
   readonly cluster: World;
 }
@@ -65,10 +68,19 @@ export type KeyspaceAction =
       readonly authority: string;
       readonly profile: CertificateProfile;
     }
+  /** Writes the Secret with a new certificate from the keyspace's client authority. */
+  | {
+      readonly type: 'issue-bridge';
+      readonly object: Secret;
+      readonly profile: CertificateProfile;
+      readonly authority: KeyPair;
+    }
   /** Creates a client authority, lets the keyspace trust it, and then writes its Secret. */
   | { readonly type: 'create-authority' }
   | { readonly type: 'trust'; readonly pem: string }
-  | { readonly type: 'annotate-cluster' | 'add-finalizer' | 'withdraw-adoption' }
+  | {
+      readonly type: 'annotate-cluster' | 'add-finalizer' | 'withdraw-adoption' | 'withdraw-switch';
+    }
   /** The cluster's reconcile issues the node certificate. */
   | { readonly type: 'reconcile-cluster' }
   | {

@@ -84,7 +84,7 @@ async function observeStored(
   });
 }
 
-async function findWithoutHost(
+export async function findWithoutHost(
   { resource, cluster }: KeyspaceInput,
   { kube, database }: Clients,
 ): Promise<KeyspaceWorld['lacksHost']> {

@@ -48,7 +48,7 @@ export function planAuthority(
 }
 
 /** The first certificate in the Secret, if the key belongs to it. */
-function publishedAuthorityOf({
+export function publishedAuthorityOf({
   authoritySecret,
 }: KeyspaceWorld): (Authority & KeyPair) | undefined {
   const cert = certificatesIn(textIn(authoritySecret, TLS_KEYS.ca))[0]?.toString() ?? '';

@@ -15,7 +15,11 @@ const REFRESHED_AT = 'matrixkv.io/refreshed-at';
 /** All waiting keyspaces share one annotation of a pod within this time. */
 const REPEAT_MS = 2_000;
 
-export function planHost({ resource, cluster, lacksHost }: KeyspaceWorld): KeyspacePlan {
+export function planHost({
+  resource,
+  cluster,
+  lacksHost,
+}: Pick<KeyspaceWorld, 'resource' | 'cluster' | 'lacksHost'>): KeyspacePlan {
   if (lacksHost === undefined) return { actions: [] };
   const message = `${lacksHost.kind} ${lacksHost.name} has no certificate for ${objectName(resource)} yet`;
   const problem = no('WaitingForNodes', message);

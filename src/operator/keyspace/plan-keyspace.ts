@@ -9,7 +9,7 @@ import { OWNER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
 import { formatSize } from '../../lib/kernel/quantity.ts';
 import { findAllowed } from '../cluster/allowed-namespaces.ts';
 import { hasLabels } from '../cluster/ownership.ts';
-import { KEYSPACES_ANNOTATION } from '../cluster/tls-names.ts';
+import { KEYSPACES_ANNOTATION, MOVING_TO_ANNOTATION } from '../cluster/tls-names.ts';
 import type { KubeObject } from '../kube/objects.ts';
 import { requiresTls } from '../model/tls-mode.ts';
 import { covers, isCovered } from '../objects/is-covered.ts';
@@ -29,6 +29,7 @@ import {
 } from './keyspace-world.ts';
 import { claimOf, describeRetained, recordsOwners } from './ownership.ts';
 import { planAuthority } from './plan-authority.ts';
+import { planBridge } from './plan-bridge.ts';
 import { planHost } from './plan-host.ts';
 import { clientTlsOf, planIssuer, planSecret, publishedLeafOf } from './plan-secret.ts';
 import {
@@ -54,7 +55,7 @@ export function planKeyspace(world: KeyspaceWorld): KeyspacePlan {
   const authority = planAuthority(world, { isOpen: database.problem === undefined });
   const host = database.problem === undefined ? planHost(world) : { actions: [] };
   const others = [...objects, ...database.actions, ...authority.actions, ...host.actions];
-  const secret = planSecret(world);
+  const secret = planBridge(world) ?? planSecret(world);
   const problem = database.problem ?? authority.problem ?? secret.problem ?? host.problem;
   // A renewal must not wait for the nodes.
   if (publishedLeafOf(world) !== undefined)
@@ -102,7 +103,10 @@ function planService(world: KeyspaceWorld): readonly KeyspaceAction[] {
   if (isCrossNamespace(resource)) return [];
   const object = serviceOf(world);
   const actions: KeyspaceAction[] = [];
-  if (service === undefined || !isCovered(object, service)) actions.push({ type: 'write', object });
+  const hasEndedMove =
+    world.destination === undefined && service?.metadata.annotations?.[MOVING_TO_ANNOTATION];
+  if (service === undefined || hasEndedMove || !isCovered(object, service))
+    actions.push({ type: 'write', object });
   // The annotation comes last, so that one new node certificate has all names of the Service.
   if (cluster.cluster.metadata.annotations?.[KEYSPACES_ANNOTATION] === undefined) {
     actions.push({ type: 'annotate-cluster' });

@@ -51,10 +51,10 @@ export function publishedLeafOf(
 export function planSecret(world: KeyspaceWorld): KeyspacePlan {
   const { resource, cluster } = world;
   const tls = clientTlsOf(cluster);
-  if (tls === undefined) return { actions: write(secretOf(resource), world) };
+  if (tls === undefined) return { actions: planWrite(secretOf(resource), world) };
   const object = secretOf(resource, tls.trusted.map(({ pem }) => pem).join(''));
   const copy = (from: Secret | undefined): readonly KeyspaceAction[] =>
-    write(withKeyPair(object, keyPairIn(from)), world);
+    planWrite(withKeyPair(object, keyPairIn(from)), world);
   const profile = clientProfileOf(world, tls.spec);
   const published = publishedLeafOf(world);
   const authority = leafOf(tls, 'node')?.authority;
@@ -92,7 +92,10 @@ export function planIssuer(world: KeyspaceWorld): readonly KeyspaceAction[] {
   return isBehind ? [{ type: 'delete', object: issued }] : [];
 }
 
-function write(object: Secret, { resource, secret }: KeyspaceWorld): readonly KeyspaceAction[] {
+export function planWrite(
+  object: Secret,
+  { resource, secret }: KeyspaceWorld,
+): readonly KeyspaceAction[] {
   const isCurrent = SECRET_KEYS.every((key) => secret?.data?.[key] === object.data?.[key]);
   const isAdopted = secret !== undefined && isControlledBy(secret, resource);
   return isCurrent && isAdopted ? [] : [{ type: 'write', object }];

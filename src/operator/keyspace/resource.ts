@@ -16,7 +16,7 @@ import { storedNameOf } from './stored-name.ts';
 
 export interface MatrixKVKeyspace extends KubeObject {
   readonly spec?: JsonObject;
-  readonly status?: {
+  readonly status?: Place & {
     readonly observedGeneration?: number;
     readonly state?: string;
     readonly usage?: Usage;
@@ -34,6 +34,15 @@ export interface Usage {
   readonly observedAt: string;
 }
 
+export interface Place {
+  /** The cluster that has the keyspace. Absent for one of another namespace, or none. */
+  readonly cluster?: string;
+  /** The target of a move that was accepted. */
+  readonly movingTo?: string;
+  /** The source of a move, while it still has its read-only copy. */
+  readonly movingFrom?: string;
+}
+
 export type Named = Pick<KubeObject, 'metadata'>;
 
 /** Holds a deleted resource until its keyspace is released or deleted. */
@@ -47,6 +56,9 @@ export const STORED_IN = 'matrixkv.io/stored-in';
 
 /** Holds the `firstUid` of the keyspace that a MatrixKVKeyspace owns, or a MatrixKVBackup saves. */
 export const FIRST_OWNER = 'matrixkv.io/first-owner';
+
+/** Names the target of a move, once the clients have loaded the Secrets that work with it. */
+export const SWITCH_TO = 'matrixkv.io/switch-to';
 
 /** The label selector that matches the objects of all keyspaces. */
 export const ALL_KEYSPACES = `${LABELS.name}=${KEYSPACE_APPLICATION}`;

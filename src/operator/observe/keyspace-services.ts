@@ -7,6 +7,7 @@ import {
   KEYSPACE_APPLICATION,
   KEYSPACE_SERVICES_MAX,
   KEYSPACES_ANNOTATION,
+  MOVING_TO_ANNOTATION,
 } from '../cluster/tls-names.ts';
 import { KINDS, type KubeClient } from '../kube/kube-client.ts';
 import type { KubeObject } from '../kube/objects.ts';
@@ -21,8 +22,11 @@ export async function readKeyspaceServices(
   const { items } = await kube.list(KINDS.service, { namespace, labelSelector });
   const order = ({ metadata }: KubeObject): string =>
     `${metadata.creationTimestamp} ${metadata.name}`;
+  const isServed = (service: KubeObject): boolean =>
+    part(part({ ...service }, 'spec'), 'selector')[LABELS.instance] === name ||
+    service.metadata.annotations?.[MOVING_TO_ANNOTATION] === name;
   return items
-    .filter((service) => part(part({ ...service }, 'spec'), 'selector')[LABELS.instance] === name)
+    .filter(isServed)
     .toSorted((a, b) => (order(a) < order(b) ? -1 : 1))
     .slice(0, KEYSPACE_SERVICES_MAX)
     .map(({ metadata }) => metadata.name);

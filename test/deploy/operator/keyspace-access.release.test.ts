@@ -155,6 +155,7 @@ async function allowNamespaces(t: TestContext): Promise<void> {
   await s.changeSpec({ allowedNamespaces: [{ name: 'a', maxQuota: '1Mi' }, { name: 'a-b' }] });
   assert.match(await untilKeyspace(a, { name: 'b-c', reason: 'Available' }), /quota to 1 ?MiB$/);
   await untilKeyspace(ab, { name: 'c', reason: 'Available' });
+  await assert.rejects(ab.patch(KINDS.keyspace, 'c', { spec: { cluster: 'kv/b' } }), /immutable/);
   const [first, second] = [await credentialsIn(a, 'b-c-etcd'), await credentialsIn(ab, 'c-etcd')];
   for (const files of [first, second]) await s.untilEqual(() => put(files, 'key'), OK);
   for (const [name, quotaBytes] of Object.entries({ '1ns-a-b-c': 2 ** 20, '3ns-a-b-c': 2 ** 32 })) {

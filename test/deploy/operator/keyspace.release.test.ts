@@ -106,7 +106,6 @@ async function followSpec(t: TestContext): Promise<void> {
 
   await s.changeSpec({ paused: true });
   await untilKeyspace(s, 'ClusterPaused');
-  await assert.rejects(s.patch(KINDS.keyspace, 'plain', { spec: { cluster: 'b' } }), /immutable/);
   await s.patch(KINDS.keyspace, 'plain', { spec: { retention: '5m' } });
   await untilKeyspace(s, 'ClusterPaused');
   assert.deepEqual(await gauges(), [{ ...gauge, value: -1 }]);

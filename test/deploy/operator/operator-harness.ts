@@ -23,6 +23,7 @@ import { connectApiServer } from '../../../src/operator/kube/api-server.ts';
 import { KINDS, type Kind, type ObjectKey } from '../../../src/operator/kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../../../src/operator/kube/object-key.ts';
 import type { ConfigMap, KubeObject, Pod, Secret } from '../../../src/operator/kube/objects.ts';
+import { advanceMove } from '../../../src/operator/move/advance-move.ts';
 import { keyPairIn } from '../../../src/operator/observe/certificates.ts';
 import { ALL_CLUSTERS } from '../../../src/operator/observe/cluster-objects.ts';
 import { Watches } from '../../../src/operator/observe/watches.ts';
@@ -36,6 +37,8 @@ import { until } from '../../harness/until.ts';
 
 const WAIT_MS_MAX = 30_000;
 const CLUSTER_ID = 'demo-id';
+/** The name and the pod IP of a second cluster, to which keyspaces move. */
+export const NEXT = { name: 'next', podIP: '10.0.0.2' } as const;
 const SYSTEM = '/api/v1/namespaces/matrixkv-system';
 const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const MERGE_PATCH = 'application/merge-patch+json';
@@ -108,6 +111,10 @@ export class Scenario {
   clusterVersion = 17;
   /** The URL of a real node, which serves the requests about keyspaces and users. */
   keyspaceNode: string | undefined;
+  /** The same for the cluster `NEXT`. */
+  nextNode: string | undefined;
+  /** Whether the operator misses the response to a request that a real node has executed. */
+  losesResponse: (request: string) => boolean = () => false;
   /** Whether that node also serves /v1/health, and so shows which certificate it has loaded. */
   isHealthReal = false;
   /** The URL of a real `mkv backup follow`, which stands for every pod of a continuous backup. */
@@ -174,6 +181,7 @@ export class Scenario {
       observeCluster: (key) => controller.observe(key),
       requeueCluster: (key) => queue.add(formatKey(key)),
       backedUpOf: (resource) => backups.backedUpOf(resource),
+      advanceMove: (input) => advanceMove(input, { ...images, kube: api, database }),
     });
     let isListed = false;
     const watches = new Watches({
@@ -227,10 +235,10 @@ export class Scenario {
   }
 
   /** TLS is disabled unless the spec has the key `tls`. */
-  createCluster(spec: JsonObject = {}): Promise<KubeObject> {
+  createCluster(spec: JsonObject = {}, name = 'demo'): Promise<KubeObject> {
     const data = { replicas: 4, storage: { size: '1Gi' } };
-    return this.create(KINDS.cluster, 'demo', {
-      spec: { version: '0.1.0', clusterID: CLUSTER_ID, data, tls: { mode: 'Disabled' }, ...spec },
+    return this.create(KINDS.cluster, name, {
+      spec: { version: '0.1.0', clusterID: `${name}-id`, data, tls: { mode: 'Disabled' }, ...spec },
     });
   }
 
@@ -324,25 +332,37 @@ export class Scenario {
     const conditions = [
       { type: 'Ready', status: 'True', lastTransitionTime: '2020-01-01T00:00:00Z' },
     ];
-    const status = { phase: 'Running', podIP: '10.0.0.1', conditions };
+    const statusOf = (pod: string): JsonObject => {
+      const podIP = pod.startsWith(`${NEXT.name}-`) ? NEXT.podIP : '10.0.0.1';
+      return { status: { phase: 'Running', podIP, conditions } };
+    };
     const where = { namespace: this.namespace, labelSelector: ALL_CLUSTERS };
     const pods: readonly Pod[] = (await this.admin.list(KINDS.pod, where)).items;
     const pending = pods.filter((pod) => pod.status?.phase === 'Pending');
     await Promise.all(
-      pending.map(({ metadata }) => this.patch(KINDS.pod, `${metadata.name}/status`, { status })),
+      pending.map(({ metadata: { name } }) =>
+        this.patch(KINDS.pod, `${name}/status`, statusOf(name)),
+      ),
     );
   }
 
-  async #respond({ pathname, search }: URL, request: Parameters<Fetch>[1]): ReturnType<Fetch> {
+  async #respond(
+    { hostname, pathname, search }: URL,
+    request: Parameters<Fetch>[1],
+  ): ReturnType<Fetch> {
+    const [cluster, node] =
+      hostname === NEXT.podIP ? [NEXT.name, this.nextNode] : ['demo', this.keyspaceNode];
     const isHealth = pathname === '/v1/health';
     if (/^\/v1\/(keyspaces|auth|stats)/.test(pathname) || (isHealth && this.isHealthReal)) {
-      if (this.keyspaceNode === undefined) throw new Error('No node responds');
-      const url = `${this.keyspaceNode}${pathname}${search}`;
+      if (node === undefined) throw new Error('No node responds');
+      const url = `${node}${pathname}${search}`;
       const tls = url.startsWith('https:') ? request.tls : undefined;
-      return httpFetch(this.#clock)(url, { ...request, tls });
+      const response = await httpFetch(this.#clock)(url, { ...request, tls });
+      if (this.losesResponse(`${request.method} ${cluster}${pathname}`)) throw new Error('Lost');
+      return response;
     }
-    const body = isHealth ? await this.#respondAsNode() : this.#respondAsProphet(pathname);
-    return { status: 200, text: JSON.stringify(body) };
+    const body = isHealth ? await this.#respondAsNode(cluster) : this.#respondAsProphet(pathname);
+    return { status: 200, text: JSON.stringify(body).replaceAll('demo-', `${cluster}-`) };
   }
 
   async #askFollower({ pathname }: URL, request: Parameters<Fetch>[1]): ReturnType<Fetch> {
@@ -351,10 +371,13 @@ export class Scenario {
   }
 
   /** Like a node that has loaded the current contents of its volume. */
-  async #respondAsNode(): Promise<JsonObject> {
-    const key = (name: string): ObjectKey => ({ namespace: this.namespace, name });
-    const secret: Secret | undefined = await this.admin.get(KINDS.secret, key('demo-node'));
-    const trust: ConfigMap | undefined = await this.admin.get(KINDS.configMap, key('demo-trust'));
+  async #respondAsNode(cluster: string): Promise<JsonObject> {
+    const key = (suffix: string): ObjectKey => ({
+      namespace: this.namespace,
+      name: `${cluster}-${suffix}`,
+    });
+    const secret: Secret | undefined = await this.admin.get(KINDS.secret, key('node'));
+    const trust: ConfigMap | undefined = await this.admin.get(KINDS.configMap, key('trust'));
     const [fingerprint, ...authorities] = [keyPairIn(secret).cert, trust?.data?.['ca.crt'] ?? '']
       .flatMap(certificatesIn)
       .map(({ fingerprint256 }) => fingerprint256);

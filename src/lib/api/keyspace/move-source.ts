@@ -5,3 +5,7 @@ const PREFIX = 'move of ';
 export function moveOriginOf(origin: string): string {
   return `${PREFIX}${origin}`;
 }
+
+export function isMoveSource(source: string): boolean {
+  return source.startsWith(PREFIX);
+}

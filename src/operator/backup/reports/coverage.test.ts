@@ -236,7 +236,13 @@ test('a schedule covers a keyspace from the first backup that can hold it', () =
 test('a schedule covers a read-only keyspace, but not with backups from before it was seen', () => {
   const waiting = keyspaceOf(undefined, no('ClusterNotFound', ''));
   const ready = no('ReadOnly', '');
-  const found = { ready, full: no('SpaceAvailable', ''), backedUp: undefined, cluster: undefined };
+  const found = {
+    ready,
+    full: no('SpaceAvailable', ''),
+    backedUp: undefined,
+    cluster: undefined,
+    move: { place: {} },
+  };
   const status = statusOf(found, { resource: waiting, now: NOW + 90 * MINUTE });
   const reasonWith = (until: number): string | undefined => {
     const [keyspace, backups] = [{ ...waiting, status }, [scheduleOf([0, until])]];
