@@ -214,7 +214,11 @@ test('a move of a prefix takes nothing of the other customers, and ends while th
   await run(move.untilReady().then(() => put('k/second', 9n)));
   await run(begin(KV.methods.deleteRange, { key: utf8('k/deleted') }, SOURCE));
   await run(move.untilReady().then(() => sleep(clock, 5000)));
-  for (; !move.state.isOver; await run(sleep(clock, 1000))) move.writers.areStopped = true;
+  move.writers.areStopped = true;
+  await run(sleep(clock, 10_000));
+  const { isOver } = move.state;
+  move.state.isOver = true;
+  assert.ok(isOver, 'The writes of the others do not count');
   const { revision } = await run(others.then(() => move.ended));
   const { keys } = await run(contentOf('source', 'from'));
   assert.deepEqual(await run(contentOf('target', 'from')), {
