@@ -35,7 +35,7 @@ spec:
         - {name: Saved, type: date, jsonPath: .status.restorable.until}
         - {name: Oldest, type: date, jsonPath: .status.restorable.from, priority: 1}
         - {name: Protected, type: string, jsonPath: '.status.conditions[?(@.type=="Protected")].status', priority: 1}
-        - {name: Moving, type: string, jsonPath: '.status.conditions[?(@.type=="Moving")].reason', priority: 1}
+        - {name: Moving, type: string, jsonPath: '.status.conditions[?(@.type=="Moving")].reason'}
         - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
       schema:
         openAPIV3Schema:
