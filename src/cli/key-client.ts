@@ -3,8 +3,8 @@
 
 import { Option } from 'commander';
 import type { CallOptions, Client, ClientOptions } from '../client/connect.ts';
-import { checkKeyspaceName } from '../lib/api/keyspace/keyspace-name.ts';
-import { type ErrorCode, MatrixError } from '../lib/kernel/errors.ts';
+import { checkKeyspaceName, DEFAULT_KEYSPACE } from '../lib/api/keyspace/keyspace-name.ts';
+import { type ErrorCode, hasCode, MatrixError } from '../lib/kernel/errors.ts';
 import { type CommandContext, endpointsOf, type GlobalOptions } from './command-context.ts';
 import { CliError, EXIT_CODES } from './exit-codes.ts';
 import { isHttps, type Target, unreachableRemedy } from './http/endpoints.ts';
@@ -15,6 +15,12 @@ export interface KeysOptions extends GlobalOptions {
   readonly keyspace?: string;
 }
 
+interface Use {
+  readonly signal?: AbortSignal;
+  /** The command stores keys, so a node may create the keyspace `default` for it. */
+  readonly storesKeys?: true;
+}
+
 export function keyspaceOption(): Option {
   const description = 'use this keyspace of the etcd API instead of the native keys';
   return new Option('--keyspace <name>', description).argParser(checkKeyspaceName);
@@ -22,7 +28,7 @@ export function keyspaceOption(): Option {
 
 /** Like `withClient`, for a command with `keyspaceOption`. */
 export async function withKeys<Value>(
-  options: KeysOptions & { readonly signal?: AbortSignal },
+  options: KeysOptions & Use,
   context: CommandContext,
   work: (kv: Keys, call: CallOptions) => Promise<Value>,
 ): Promise<Value> {
@@ -32,15 +38,30 @@ export async function withKeys<Value>(
 }
 
 export async function withKeyspace<Value>(
-  options: GlobalOptions & { readonly keyspace: string; readonly signal?: AbortSignal },
+  options: GlobalOptions & Use & { readonly keyspace: string },
   context: CommandContext,
   work: (keys: KeyspaceKeys) => Promise<Value>,
 ): Promise<Value> {
   const { keyspace, timeout: timeoutMs, signal } = options;
   const target = await endpointsOf(options, context);
+  if (keyspace === DEFAULT_KEYSPACE && !options.storesKeys) await requireDefault(target, timeoutMs);
   const { KeyspaceKeys } = await import('./keyspace/keyspace-keys.ts');
   using keys = await KeyspaceKeys.open({ ...target, keyspace, timeoutMs, signal });
   return await work(keys);
+}
+
+/** Asks the HTTP API, because any etcd call may create the keyspace. */
+async function requireDefault(target: Target, timeoutMs: number): Promise<void> {
+  const { httpKeyspaceService } = await import('./keyspace/http-keyspaces.ts');
+  const clock = { now: () => performance.now() };
+  const deadline = clock.now() + timeoutMs;
+  try {
+    await httpKeyspaceService(target, clock).status(DEFAULT_KEYSPACE, { deadline });
+  } catch (error) {
+    if (hasCode(error, 'TIMEOUT')) throw error;
+    // The etcd call reports any other failure better, and a proxy may forward only gRPC.
+    if (hasCode(error, 'NOT_FOUND') && error.text.startsWith('Keyspace ')) throw error;
+  }
 }
 
 /** Calls `work` with a connected client and the remainder of the command's timeout. */

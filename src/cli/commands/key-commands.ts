@@ -164,7 +164,7 @@ async function runSet(
     ? withClient(options, context, (kv, call) =>
         kv.put(key, bytes, { ...call, ...common, ttlMs, lease }),
       )
-    : withKeyspace({ ...options, keyspace }, context, (kv) =>
+    : withKeyspace({ ...options, keyspace, storesKeys: true }, context, (kv) =>
         kv.put({
           ...common,
           key: utf8(key),

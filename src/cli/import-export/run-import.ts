@@ -88,7 +88,7 @@ class Import {
         throw this.#causeOf(error);
       }
     } else {
-      await withKeys(options, this.#context, async (kv) => {
+      await withKeys({ ...options, storesKeys: true }, this.#context, async (kv) => {
         const writer = new BulkWriter<SourceEntry>(kv, {
           onlyAbsent: options.keepExisting === true,
         });
