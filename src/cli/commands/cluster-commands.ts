@@ -240,12 +240,11 @@ async function runStatus(options: GlobalOptions, context: CommandContext): Promi
   const api = await apiOf(options, context);
   const [cluster, stores] = await Promise.all([api.cluster(), api.stores()]).catch(explainDenial);
   const found = findProblems(cluster, stores);
-  const isOtherwiseHealthy = found.length === 0;
   const [tlsWarning, settings, { restore, problems: closures }, keyspaces] = await Promise.all([
     api.tlsWarning(),
     api.authStatus(),
-    checkRestore(api, { isOtherwiseHealthy }),
-    checkKeyspaces(api, { isOtherwiseHealthy }),
+    checkRestore(api, { isOtherwiseHealthy: found.length === 0 }),
+    checkKeyspaces(api, cluster),
   ]);
   const problems = [...closures, ...found, ...(keyspaces?.outages ?? [])];
   const security = settings && summarizeSecurity(settings);

@@ -1,5 +1,6 @@
 // Finds the keyspaces with problems for `mkv status`.
 
+import type { Cluster } from '../../lib/api/admin/cluster.ts';
 import { type FullKeyspace, selectFull } from '../../lib/api/keyspace/keyspace-fullness.ts';
 import {
   describeState,
@@ -20,14 +21,15 @@ export interface KeyspacesCheck {
 const LISTED_MAX = 10;
 
 /**
- * Waits for a failover only if the verdict depends on it, so that an outage is reported soon.
+ * Waits for a failover only if Prophet knows of no outage, so that a known one is reported soon.
  * Undefined after any failure, because a proxy may not expose the path.
  */
 export async function checkKeyspaces(
   api: Api,
-  { isOtherwiseHealthy }: { readonly isOtherwiseHealthy: boolean },
+  { prophet, shardsWithoutLeader }: Cluster,
 ): Promise<KeyspacesCheck | undefined> {
-  const request = isOtherwiseHealthy ? api.keyspaces() : api.quickKeyspaces();
+  const hasOutage = prophet.leader === '' || shardsWithoutLeader > 0;
+  const request = hasOutage ? api.quickKeyspaces() : api.keyspaces();
   const keyspaces = await request.catch(() => undefined);
   if (keyspaces === undefined) return undefined;
   const problems = problemsOfAll(keyspaces);

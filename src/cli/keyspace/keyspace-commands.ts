@@ -17,6 +17,7 @@ import {
   hasRaisedLimits,
   requestLimitsOf,
 } from '../../lib/api/keyspace/request-limits.ts';
+import { hasCode, MatrixError } from '../../lib/kernel/errors.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError, usageError } from '../exit-codes.ts';
@@ -144,8 +145,13 @@ async function runShow(
   context: CommandContext,
 ): Promise<void> {
   const { terminal } = context;
-  const { service, limit, target } = await keyspacesOf(options, context);
-  const status = await service.status(name, limit());
+  const { service, api, limit, target } = await keyspacesOf(options, context);
+  const status = await service.status(name, limit()).catch(async (error: unknown) => {
+    if (!hasCode(error, 'TIMEOUT')) throw error;
+    const listed = (await api.quickKeyspaces().catch(() => [])).find((one) => one.name === name);
+    if (listed?.phase !== 'unavailable') throw error;
+    throw new MatrixError('TIMEOUT', `The ${describeState(stateOf(listed))}`, { cause: error });
+  });
   warnAboutProblems(status, terminal);
   const { state } = stateOf(status);
   if (options.output === 'json')

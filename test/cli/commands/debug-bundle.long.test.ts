@@ -56,7 +56,7 @@ test('mkv debug bundle', async (t) => {
   });
 });
 
-test('mkv debug bundle and mkv status name a keyspace that is unavailable', async (t) => {
+test('mkv debug bundle, status and keyspace show name a keyspace that is unavailable', async (t) => {
   const nodes = await PlainNodes.prepare({ nodes: 2 });
   t.after(() => nodes.close());
   const shared = ['--initial-prophet', `node0=${nodes.peerAddress(0)}`, '--max-replicas', '1'];
@@ -73,4 +73,6 @@ test('mkv debug bundle and mkv status name a keyspace that is unavailable', asyn
   const { code, output } = await mkv(...endpoint, 'status');
   assert.match(output, /keyspace lost is unavailable because node1 is unreachable: start node1/);
   assert.equal(code, 3);
+  const shown = await mkv(...endpoint, 'keyspace', 'show', 'lost', '--timeout', '2s');
+  assert.match(shown.output, /keyspace lost is unavailable because node1 is unreachable/);
 });
