@@ -3388,6 +3388,9 @@ components:
         errors:
           $ref: '#/components/schemas/Count'
           description: Server failures. A missing key, a failed precondition and an invalid request are not among them.
+        rejected:
+          $ref: '#/components/schemas/Count'
+          description: The requests that were invalid or not allowed, such as writes to a read-only keyspace.
         latency:
           type: array
           items: { $ref: '#/components/schemas/Count' }

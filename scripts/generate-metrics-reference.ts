@@ -80,7 +80,8 @@ operation is \`unknown\` if the node discarded a large request of a stream unrea
 A watch counts when it starts, and once more if it fails.
 
 The etcd API counts as \`grpc\`, and its JSON gateway as \`http\`. A missing key or a failed comparison is \`OK\` there.
-A full keyspace counts as \`DISK_FULL\`, whichever limit it has reached.
+A full keyspace counts as \`DISK_FULL\`, whichever limit it has reached. A request that a read-only or incomplete
+keyspace rejects counts as \`PERMISSION_DENIED\`, and one for a missing keyspace as \`INVALID_ARGUMENT\`.
 
 | Operation | etcd calls |
 |---|---|

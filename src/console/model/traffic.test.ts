@@ -30,13 +30,30 @@ test('recordTraffic() adds the rates of the nodes, each over its own interval', 
   ]);
   const [sample] = traffic?.samples ?? [];
   assert.equal(traffic && recentErrorShare(traffic), 0.1);
-  assert.deepEqual(sample?.reads, { perSecond: 150, errorsPerSecond: 15, p50: 2, p99: 2.98 });
+  assert.deepEqual(sample?.reads, {
+    perSecond: 135,
+    errorsPerSecond: 15,
+    rejectedPerSecond: 0,
+    p50: 2,
+    p99: 2.98,
+  });
   assert.deepEqual(sample?.writes, {
     perSecond: 0,
     errorsPerSecond: 0,
+    rejectedPerSecond: 0,
     p50: undefined,
     p99: undefined,
   });
+});
+
+test('recordTraffic() counts a rejected write neither as served nor as a failure of the cluster', () => {
+  const writes = { requests: 22, errors: 0, rejected: 20, latency: [22, 0, 0] };
+  const traffic = record([[node('a', [10, 0])], [{ ...node('a', [11, 0]), writes }]]);
+  const { perSecond, rejectedPerSecond } = traffic?.samples[0]?.writes ?? {};
+  assert.deepEqual(
+    [perSecond, rejectedPerSecond, traffic && recentErrorShare(traffic)],
+    [2, 20, 0],
+  );
 });
 
 test('recordTraffic() leaves a gap for a restart, a new node and a long pause', () => {

@@ -16,8 +16,12 @@ export interface Sample {
 }
 
 export interface Load {
+  /** The requests that were served. */
   readonly perSecond: number;
+  /** The requests that the cluster failed to serve. */
   readonly errorsPerSecond: number;
+  /** The requests that were invalid or not allowed. */
+  readonly rejectedPerSecond: number;
   /** In seconds, and undefined without requests. */
   readonly p50: number | undefined;
   readonly p99: number | undefined;
@@ -49,12 +53,13 @@ export function recordTraffic(
   return { stats, samples: [...kept, sample] };
 }
 
-/** The share of the requests in the last samples that failed, or 0 without requests. */
+/** The share of the requests in the last samples that the cluster failed, or 0 without requests. */
 export function recentErrorShare({ samples }: Traffic): number {
   const loads = samples.slice(-RECENT_SAMPLES).flatMap(({ reads, writes }) => [reads, writes]);
-  const sum = (field: 'perSecond' | 'errorsPerSecond'): number =>
+  const sum = (field: 'perSecond' | 'errorsPerSecond' | 'rejectedPerSecond'): number =>
     loads.reduce((total, load) => total + (load?.[field] ?? 0), 0);
-  return sum('perSecond') === 0 ? 0 : sum('errorsPerSecond') / sum('perSecond');
+  const all = sum('perSecond') + sum('errorsPerSecond') + sum('rejectedPerSecond');
+  return all === 0 ? 0 : sum('errorsPerSecond') / all;
 }
 
 /** Interpolates within the bucket, like `histogram_quantile` of Prometheus. */
@@ -94,8 +99,11 @@ function loadOf(
     rateOf((node) => node[kind].latency[at] ?? 0),
   );
   return {
-    perSecond: rateOf((node) => node[kind].requests),
+    perSecond: rateOf(
+      ({ [kind]: { requests, errors, rejected = 0 } }) => requests - errors - rejected,
+    ),
     errorsPerSecond: rateOf((node) => node[kind].errors),
+    rejectedPerSecond: rateOf((node) => node[kind].rejected ?? 0),
     p50: quantile(0.5, { bounds, counts }),
     p99: quantile(0.99, { bounds, counts }),
   };

@@ -5,7 +5,7 @@ import { EventLog } from '../cluster/event-log.tsx';
 import { NodeLink } from '../cluster/labels.tsx';
 import { countOf, formatCount, formatLatency, formatList, formatRate } from '../model/format.ts';
 import { isOffline } from '../model/nodes.ts';
-import type { Sample } from '../model/traffic.ts';
+import type { Load, Sample } from '../model/traffic.ts';
 import { Card, Empty, Facts, Pending } from '../ui/elements.tsx';
 import { useSession } from '../ui/session.ts';
 import { Chart, type ChartKind } from './chart.tsx';
@@ -21,8 +21,7 @@ const THROUGHPUT: ChartKind = {
       label: 'Errors',
       color: 'errors',
       isMinor: true,
-      valueOf: ({ reads, writes }) =>
-        reads && writes && reads.errorsPerSecond + writes.errorsPerSecond,
+      valueOf: ({ reads, writes }) => reads && writes && unservedOf(reads) + unservedOf(writes),
     },
   ],
 };
@@ -82,6 +81,10 @@ export function OverviewPage() {
       <EventLog />
     </div>
   );
+}
+
+function unservedOf({ errorsPerSecond, rejectedPerSecond }: Load): number {
+  return errorsPerSecond + rejectedPerSecond;
 }
 
 function Summary() {

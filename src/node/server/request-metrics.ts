@@ -39,6 +39,15 @@ export const ORDINARY_CODES: readonly RequestCode[] = [
   'PERMISSION_DENIED',
 ];
 
+/** The ordinary codes of requests that were invalid or not allowed, and so have no result. */
+const REJECTION_CODES: readonly RequestCode[] = [
+  'INVALID_ARGUMENT',
+  'TOO_LARGE',
+  'UNSUPPORTED',
+  'UNAUTHENTICATED',
+  'PERMISSION_DENIED',
+];
+
 export type Protocol = (typeof PROTOCOLS)[number];
 export type RequestCode = 'OK' | ErrorCode;
 export type TimedOperation = Exclude<keyof typeof KV.methods, 'watch'>;
@@ -190,13 +199,17 @@ class Totals {
   readonly counts: number[] = new Array(REQUEST_SECONDS.length + 1).fill(0);
   #requests = 0;
   #errors = 0;
+  #rejected = 0;
 
   count(code: RequestCode): void {
     this.#requests += 1;
+    if (code === 'OK') return;
     if (isFailure(code)) this.#errors += 1;
+    else if (REJECTION_CODES.includes(code)) this.#rejected += 1;
   }
 
   copy(): RequestTotals {
-    return { requests: this.#requests, errors: this.#errors, latency: [...this.counts] };
+    const [requests, errors, rejected] = [this.#requests, this.#errors, this.#rejected];
+    return { requests, errors, rejected, latency: [...this.counts] };
   }
 }

@@ -123,8 +123,8 @@ for (const [protocol, send] of Object.entries(SENDERS)) {
       'watch OK': 1,
       'batch DISK_FULL': 1,
       'lock DISK_FULL': 1,
-      'watch NOT_FOUND': 1,
-      'renew NOT_FOUND': 1,
+      'watch INVALID_ARGUMENT': 1,
+      'renew INVALID_ARGUMENT': 1,
     });
     const timed = { put: 7, get: 3, grant: 1, renew: 4, showLease: 1, batch: 1 };
     assert.deepEqual(await shown('request_seconds_count', protocol), timed);

@@ -59,6 +59,8 @@ export interface RequestTotals {
   readonly requests: number;
   /** The requests that failed through no fault of the client. */
   readonly errors: number;
+  /** The requests that were invalid or not allowed. Older releases omit this field. */
+  readonly rejected?: number;
   /** Counts per latency bucket, then the overflow. Requests rejected on arrival are omitted. */
   readonly latency: readonly number[];
 }

@@ -4,7 +4,7 @@ import type { Clock } from '../../../../lib/kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../../../lib/kernel/errors.ts';
 import type { CountedOperation, Meter, RequestCode } from '../../../server/request-metrics.ts';
 import type { EtcdCall, EtcdMethod, ResponseSink } from '../etcd-call.ts';
-import { CODE, type EtcdError } from '../etcd-error.ts';
+import { CODE, type EtcdError, type Failure } from '../etcd-error.ts';
 import { observeRequests } from '../observe-requests.ts';
 
 export interface StreamMeterOptions {
@@ -46,15 +46,24 @@ const REQUEST_CODES: Readonly<Record<number, ErrorCode>> = {
   [CODE.unauthenticated]: 'UNAUTHENTICATED',
 };
 
+/** A keyspace that takes no request rejects it. Its status code would count as a result. */
+const FAILURE_CODES: Partial<Record<Failure, ErrorCode>> = {
+  noSpace: 'DISK_FULL',
+  tooManyRequests: 'OVERLOADED',
+  keyspaceReadOnly: 'PERMISSION_DENIED',
+  keyspaceLoading: 'PERMISSION_DENIED',
+  keyspaceDeleting: 'PERMISSION_DENIED',
+  keyspaceNotFound: 'INVALID_ARGUMENT',
+};
+
 export function operationOf(methodName: string): CountedOperation {
   return OPERATIONS[methodName] ?? 'maintenance';
 }
 
 export function requestCodeOf(error: EtcdError | MatrixError): ErrorCode {
   if (error instanceof MatrixError) return error.code;
-  if (error.failure === 'noSpace') return 'DISK_FULL';
-  if (error.failure === 'tooManyRequests') return 'OVERLOADED';
-  return REQUEST_CODES[error.code] ?? 'INVALID_ARGUMENT';
+  const code = error.failure && FAILURE_CODES[error.failure];
+  return code ?? REQUEST_CODES[error.code] ?? 'INVALID_ARGUMENT';
 }
 
 /**
