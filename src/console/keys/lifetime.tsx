@@ -45,7 +45,7 @@ export function LifetimeField({ stored, draft, onChange }: LifetimeFieldProps) {
         {mode === 'Set TTL' && (
           <KeyInput
             aria-label="TTL"
-            placeholder="30s, 15m, 12h"
+            placeholder="30 s, 15 min, 12 h"
             value={text}
             onInput={(typed) => onChange({ mode, text: typed })}
           />

@@ -36,9 +36,14 @@ test('a choice survives a conflict, unless there is no TTL left to keep', () => 
   );
 });
 
+test('a new TTL may be written as the console shows it', () => {
+  for (const ttlMs of [45_000, 300_000, 299_000, 3_660_000, 90_000_000, 3 * 86_400_000])
+    assert.equal(ttlOfDraft({ mode: 'Set TTL', text: formatTtl(ttlMs) }, {}), ttlMs);
+});
+
 test('a new TTL needs a unit and must be positive', () => {
   assert.equal(ttlOfDraft({ mode: 'Set TTL', text: '1.5m' }, {}), 90_000);
-  for (const text of ['', '30', '0', '0s', '-1s', 'soon']) {
+  for (const text of ['', '30', '0', '0s', '-1s', 'soon', '5 min 3', '5 mind']) {
     assert.throws(() => ttlOfDraft({ mode: 'Set TTL', text }, {}), SyntaxError, text);
   }
 });

@@ -59,9 +59,23 @@ export function ttlOfDraft(
     if (remainingMs > 0) return remainingMs;
     throw new Error('The TTL has run out. Set a new TTL, or choose No expiry');
   }
-  const ttlMs = parseDuration(text);
-  if (!ttlMs) throw new SyntaxError('Enter a TTL such as 500ms, 30s, 15m or 12h');
+  const ttlMs = parseTtl(text);
+  if (!ttlMs) throw new SyntaxError('Enter a TTL such as 30 s, 15 min, 12 h or 7 d');
   return ttlMs;
+}
+
+/** Accepts the output of `formatTtl`, and the durations of `mkv`. NaN for any other text. */
+function parseTtl(text: string): number {
+  const parts = text
+    .trim()
+    .toLowerCase()
+    .split(/(?<=[a-z])\s*(?=\d)/);
+  const durations = parts.map((part) =>
+    part.endsWith('d')
+      ? 24 * (parseDuration(part.replace(/d$/, 'h')) ?? NaN)
+      : (parseDuration(part.replace(/min$/, 'm')) ?? NaN),
+  );
+  return durations.reduce((sum, one) => sum + one);
 }
 
 /** The two largest units, after rounding up to seconds: `45 s`, `4 min 59 s`, `3 d`. */
