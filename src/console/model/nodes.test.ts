@@ -27,6 +27,18 @@ test('topologyOf() lists members without a store, and gives a membership to the 
   );
 });
 
+test('topologyOf() lists a member whose store was drained once, with the state of the member', () => {
+  const members = [{ name: 'node1', address: '', state: 'voter', isUp: false }] as const;
+  const { nodes } = sampleTopology({
+    cluster: { prophet: { leader: 'node2', term: 1, members } },
+    stores: [{ state: 'removed' }],
+  });
+  assert.deepEqual(
+    nodes.map(({ id, name, state }) => `${id} ${name} ${state}`),
+    ['1 node1 unreachable', '2 node2 up', '3 node3 up'],
+  );
+});
+
 test('zonesOf() groups the nodes that are not removed, in natural order', () => {
   const [a, b] = [{ labels: { zone: 'a' } }, { labels: { zone: 'b' } }];
   const stores = [b, { ...a, name: 'node10' }, a, { ...b, state: 'removed' } as const];

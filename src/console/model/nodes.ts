@@ -61,7 +61,11 @@ export function topologyOf(cluster: Cluster, stores: readonly Store[]): Topology
   const byStoreId = new Map(nodes.map((node) => [Number(node.id), node]));
   for (const [name, member] of unmatched) {
     const role = { store: undefined, member, isProphetLeader: name === leader };
-    nodes.push({ id: `member:${name}`, name, state: memberState(member), zone: '', ...role });
+    const node = { id: `member:${name}`, name, state: memberState(member), zone: '', ...role };
+    // A drained node stays a member. It keeps the place and the page of its removed store.
+    const drained = nodes.find((one) => one.name === name);
+    if (drained === undefined) nodes.push(node);
+    else nodes[nodes.indexOf(drained)] = { ...node, id: drained.id };
   }
   return { cluster, nodes: nodes.sort((a, b) => NAME_ORDER.compare(a.name, b.name)), byStoreId };
 }
