@@ -1,7 +1,7 @@
 // The health of the cluster in one sentence. Data that is not current never counts as healthy.
 
-import { selectFull } from '../lib/api/keyspace/keyspace-fullness.ts';
 import { hasCode } from './api/request.ts';
+import { StateNotices, useKeyspaces } from './keyspaces/keyspace-state.tsx';
 import { formatClock } from './model/format.ts';
 import { type Health, healthOf, unknownHealth } from './model/health.ts';
 import { recentErrorShare } from './model/traffic.ts';
@@ -11,6 +11,7 @@ import { useSession } from './ui/session.ts';
 
 export function useHealth(): Health {
   const { topology, traffic } = useSession();
+  const keyspaces = useCurrentKeyspaces();
   const { data, error, isStale, updatedAtMs = 0 } = topology;
   if (hasCode(error, 'UNREACHABLE')) {
     return unknownHealth(
@@ -24,13 +25,18 @@ export function useHealth(): Health {
   if (data === undefined || isStale) return unknownHealth('the status is loading');
   const recent = traffic.isStale ? undefined : traffic.data;
   const errorShare = recent ? recentErrorShare(recent) : 0;
-  const fullKeyspaces = selectFull(recent?.stats.keyspaces ?? []);
-  return healthOf(data, { timeMs: updatedAtMs, errorShare, fullKeyspaces });
+  return healthOf(data, { timeMs: updatedAtMs, errorShare, keyspaces: keyspaces ?? 'unknown' });
+}
+
+function useCurrentKeyspaces(): ReturnType<typeof useKeyspaces> {
+  const keyspaces = useKeyspaces();
+  return useSession().survey.isStale ? undefined : keyspaces;
 }
 
 export function HealthBanner({ warnings }: { warnings: readonly string[] }) {
   const { tone, verdict, causes } = useHealth();
   const { isStale, updatedAtMs } = useSession().topology;
+  const keyspaces = useCurrentKeyspaces();
   return (
     <>
       <div class={`health ${tone}`}>
@@ -44,6 +50,7 @@ export function HealthBanner({ warnings }: { warnings: readonly string[] }) {
           </small>
         )}
       </div>
+      {!isStale && <StateNotices keyspaces={keyspaces ?? []} />}
       {warnings.map((warning) => (
         <Notice key={warning} tone="warning">
           {warning}

@@ -2,7 +2,8 @@
 
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { WARNINGS } from './api/auth-api.ts';
-import { EVENTS, SHARDS, TOPOLOGY, TRAFFIC } from './api/cluster-api.ts';
+import { EVENTS, SHARDS, type ShardList, TOPOLOGY, TRAFFIC } from './api/cluster-api.ts';
+import { SURVEY } from './api/keyspaces-api.ts';
 import { NodePage, NodesPage } from './cluster/node-pages.tsx';
 import { ShardPage, ShardsPage } from './cluster/shard-pages.tsx';
 import { HealthBanner, useHealth } from './health-banner.tsx';
@@ -41,6 +42,7 @@ export function Pages({ themeSwitch, signOut, ...shared }: PagesProps) {
   const route = useRoute([...SECTIONS.keys()].find((path) => mayOpen(access, path)) ?? 'keys');
   const [topology, shards] = [usePoll(TOPOLOGY, canMonitor), usePoll(SHARDS, canMonitor)];
   const [traffic, events] = [usePoll(TRAFFIC, canMonitor), usePoll(EVENTS, canMonitor)];
+  const survey = useSurvey(shards.data);
   const warnings = usePoll(WARNINGS, canMonitor).data ?? [];
   const [keysRevision, setKeysRevision] = useState(0);
   const reloadKeys = (): void => setKeysRevision((last) => last + 1);
@@ -64,7 +66,7 @@ export function Pages({ themeSwitch, signOut, ...shared }: PagesProps) {
     main.current?.focus({ preventScroll: true });
     scrollTo(0, 0);
   }, [page]);
-  const polled = { topology, shards, traffic, events };
+  const polled = { topology, shards, traffic, events, survey };
   const session = { ...shared, ...polled, keysRevision, reloadKeys, theme: themeSwitch[0], report };
   return (
     <SessionContext.Provider value={session}>
@@ -81,10 +83,21 @@ export function Pages({ themeSwitch, signOut, ...shared }: PagesProps) {
   );
 }
 
+/** Every page shows the health, which depends on the keyspaces. Their reads wake no shard. */
+function useSurvey(list: ShardList | undefined): Session['survey'] {
+  const survey = usePoll(SURVEY, holdsKeyspaces(list));
+  if (list === undefined || holdsKeyspaces(list)) return survey;
+  return { data: { keyspaces: [], unavailable: [] }, isStale: false, refresh: survey.refresh };
+}
+
+function holdsKeyspaces(list: ShardList | undefined): boolean {
+  return list?.shards.some(({ keyspace }) => keyspace) === true;
+}
+
 function Navigation({ section, signOut }: { section: string; signOut: () => void }) {
   const { access, shards } = useSession();
   const health = useHealth();
-  const hasKeyspaces = !access.canMonitor || shards.data?.shards.some(({ keyspace }) => keyspace);
+  const hasKeyspaces = !access.canMonitor || holdsKeyspaces(shards.data);
   const sections = [...SECTIONS].filter(
     ([path]) => mayOpen(access, path) && (path !== 'keyspaces' || hasKeyspaces),
   );

@@ -3,11 +3,13 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { readFile, writeFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { exportJWK, generateKeyPair, SignJWT } from 'jose';
 import type { Browser, Locator, Page, Request } from 'playwright-core';
 import {
   DAY_MS,
@@ -15,6 +17,8 @@ import {
   writeTlsDirectory,
 } from '../../src/lib/tls/testing/test-authority.ts';
 import { PlainNodes } from '../harness/plain-nodes.ts';
+import { findProgram } from '../harness/programs.ts';
+import { startProxy } from '../harness/proxy-process.ts';
 import { makeDirectory, removeDirectory } from '../harness/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import {
@@ -35,6 +39,10 @@ const CLUSTER = 'matrixkv://process-test';
 const SAVED = { button: 'Save', result: /Saved as version \d+/ };
 /** The browser does not know the test's authority. */
 const UNVERIFIED = { ignoreHTTPSErrors: true };
+const ISSUER = 'https://kubernetes.example';
+const ACCOUNT = 'system:serviceaccount:shop:app';
+const NGINX = { skip: findProgram('nginx').skip };
+const issuerKeys = await generateKeyPair('RS256');
 const authority = await TestAuthority.create();
 const admin = await authority.issue(`${CLUSTER}/admin`);
 
@@ -58,7 +66,10 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     const aged = { notBefore: Date.now() - 20 * DAY_MS };
     await writeTlsDirectory(join(directory, 'tls'), await authority.issue(`${CLUSTER}/node`, aged));
     origin = nodes.url(0).replace('http', 'https');
-    await start(0, '--auth');
+    const keysFile = join(directory, 'keys.json');
+    await writeFile(keysFile, JSON.stringify({ keys: [await exportJWK(issuerKeys.publicKey)] }));
+    const accounts = [`--service-account-keys=${keysFile}`, `--service-account-issuer=${ISSUER}`];
+    await start(0, '--auth', '--create-default-keyspace', ...accounts);
     await start(1, '--roles', 'data');
     await until({ what: 'the cluster accepts changes', withinMs: PATIENCE_MS }, async () => {
       assert.equal(JSON.parse(await api('GET', 'stores')).stores.length, 2);
@@ -115,6 +126,14 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
 
   async function createToken(user: string): Promise<{ token: string; id: string }> {
     return JSON.parse(await api('POST', 'auth/tokens', { user }));
+  }
+
+  /** What `kubectl create token --audience` prints. */
+  function accountToken(aud: string): Promise<string> {
+    return new SignJWT({ iss: ISSUER, aud, sub: ACCOUNT })
+      .setProtectedHeader({ alg: 'RS256' })
+      .setExpirationTime('1h')
+      .sign(issuerKeys.privateKey);
   }
 
   async function submit(token: string): Promise<void> {
@@ -314,8 +333,100 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     await untilText(page, 'The keyspace is empty');
     await page.goto(`${origin}/console/#/keyspaces/theirs`);
     await untilText(page, 'You have no permission to read this keyspace');
-    assert.deepEqual(paths(), ['/v1/auth/whoami']);
+    await untilText(page, 'mkv user grant tenant --keyspace theirs');
+    assert.deepEqual(paths().sort(), ['/v1/auth/whoami', '/v1/keyspaces/mine']);
+  });
+
+  test('tells a tenant that its keyspace is full, until it is not', async () => {
+    await api('POST', 'keyspaces/mine/configure', { quotaBytes: 65_536 });
+    const put = request(`${origin}/v3/kv/put`, { method: 'POST', ...admin, agent: false });
+    put.setHeader('matrixkv-keyspace', 'mine');
+    put.end(JSON.stringify({ key: btoa('large'), value: btoa('v'.repeat(70_000)) }));
+    (await once(put, 'response'))[0].resume();
+    await follow(page, 'Keyspaces');
+    await page.getByRole('row', { name: /^mine Full / }).waitFor();
+    await follow(page, 'mine');
+    await untilText(page.locator('.page-header'), 'Full');
+    await untilText(page.getByRole('alert'), 'its size has reached the quota');
+    await api('POST', 'keyspaces/mine/configure', { quotaBytes: 2 ** 20 });
+    await untilText(page.locator('.page-header'), 'Available');
+  });
+
+  test('does not create the keyspace default for a tenant who opens it', async () => {
+    await grant('tenant', [{ type: 'keyspace', name: 'default' }]);
+    await follow(page, 'Keyspaces');
+    await follow(page, 'default');
+    await untilText(page, 'Keyspace default does not exist');
+    assert.doesNotMatch(await api('GET', 'keyspaces'), /default/);
     await click(page, 'Sign out');
+  });
+
+  test("signs in with a service account's token, if its audience is the cluster", async () => {
+    await api('POST', 'auth/roles/operators/grant', { permissions: [{ type: 'admin' }] });
+    await api('POST', `auth/users/${ACCOUNT}/grant`, { roles: ['operators'] });
+    await submit(await accountToken('https://kubernetes.default.svc'));
+    await untilText(page.getByRole('alert'), /audience/);
+    await submit(await accountToken('matrixkv/process-test'));
+    await untilText(page.getByRole('banner'), ACCOUNT);
+    await untilText(page, 'The cluster is healthy');
+    await assertAccessible(page);
+  });
+
+  test('shows an administrator the state of a keyspace, and how to get its keys', async () => {
+    await follow(page, 'Keyspaces');
+    await follow(page, 'theirs');
+    await untilText(page.locator('.page-header'), 'Available');
+    await untilText(page, `Grant it with mkv user grant ${ACCOUNT} --keyspace theirs`);
+    const permissions = [{ type: 'keyspace', name: 'theirs' }];
+    await api('POST', 'auth/roles/operators/grant', { permissions });
+    await untilText(page, 'The keyspace is empty');
+    await click(page, 'Sign out');
+  });
+
+  test('works behind nginx with a path prefix, as the manual configures it', NGINX, async (t) => {
+    const manual = await readFile(
+      new URL('../../docs/operate/console.md', import.meta.url),
+      'utf8',
+    );
+    const tls = join(directory, 'tls');
+    const location = String(/```nginx\n(.*?)```/s.exec(manual)?.[1])
+      .replace('NODE:8080', `localhost:${new URL(origin).port}`)
+      .replace('/etc/matrixkv', tls);
+    const { port } = await startProxy(
+      t,
+      'nginx',
+      (free) => `
+      server {
+        listen 127.0.0.1:${free} ssl;
+        ssl_certificate ${tls}/tls.crt;
+        ssl_certificate_key ${tls}/tls.key;
+        location / { return 404; }
+        ${location}
+      }`,
+    );
+    const shop = ['read', 'write'].map((type) => ({ type, prefix: 'shop/' }));
+    await api('POST', 'auth/roles/operators/grant', { permissions: shop });
+    const { page: tab, violations: found } = await openTab(
+      browser,
+      `https://127.0.0.1:${port}/matrixkv/`,
+      UNVERIFIED,
+    );
+    t.after(() => tab.context().close());
+    await tab.getByLabel('Token').fill(await accountToken('matrixkv/process-test'));
+    await click(tab, 'Sign in');
+    await untilText(tab, 'The cluster is healthy');
+    await follow(tab, 'Keyspaces');
+    await follow(tab, 'theirs');
+    await untilText(tab, 'The keyspace is empty');
+    await follow(tab, 'Keys');
+    await click(tab, 'New key');
+    await tab.getByRole('textbox', { name: 'Key' }).fill('shop/proxied');
+    await confirm(tab, SAVED);
+    await untilText(card(tab, 'Value'), 'shop/proxied');
+    // Only a watch that nginx does not buffer delivers this.
+    await api('PUT', 'kv/shop/proxied', 'live');
+    await untilText(card(tab, 'Value'), '"live"');
+    assert.deepEqual([new URL(tab.url()).pathname, found], ['/matrixkv/console/', []]);
   });
 
   test('warns about a node without authentication, and about an expiring certificate', async () => {

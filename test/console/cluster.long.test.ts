@@ -180,6 +180,23 @@ describe('The console of a local cluster', { skip, timeout: 600_000 }, () => {
     await untilText(card(page, 'Events'), `(${name}) is down`);
   });
 
+  test('shows a read-only keyspace with its remedy, and its rejected writes as errors', async () => {
+    const post = (path: string, body: object) =>
+      call(`${cluster.url(0)}${path}`, { method: 'POST', body: JSON.stringify(body) });
+    await post('/v1/keyspaces', { name: 'default' });
+    await post('/v1/keyspaces/default/configure', { readOnly: true });
+    await untilText(page.getByRole('status'), 'keyspace default is read-only');
+    await untilText(page.getByRole('alert'), 'mkv keyspace set default --no-read-only');
+    await until({ what: 'the chart shows only errors', withinMs: PATIENCE_MS }, async () => {
+      await post('/v3/kv/put', { key: btoa('rejected') });
+      const text = await card(page, 'Throughput').locator('.readouts').textContent();
+      return /Writes0Errors[1-9]/.test(String(text)) ? '' : String(text);
+    });
+    await assertAccessible(page);
+    await call(`${cluster.url(0)}/v1/keyspaces/default`, { method: 'DELETE' });
+    await page.getByRole('alert').waitFor({ state: 'detached' });
+  });
+
   test('has no accessibility violations on any page', async () => {
     await assertAccessible(page);
     for (const [link, text] of [

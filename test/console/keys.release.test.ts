@@ -311,7 +311,7 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     await follow(page, 'Overview');
     await untilText(card(page, 'Replicas'), 'kube');
     await follow(page, 'Keyspaces');
-    const row = /^kube Open \d+ B of 1 MiB 61 1 3 \d+ [\d.]+ [\d.]+ % [\d.]+ KiB 0$/;
+    const row = /^kube Available \d+ B of 1 MiB 61 1 3 \d+ [\d.]+ [\d.]+ % [\d.]+ KiB 0$/;
     await page.getByRole('row', { name: row }).waitFor();
     const names = page.locator('td:first-child');
     assert.deepEqual(await names.allTextContents(), ['dns', 'kube']);
@@ -340,12 +340,22 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     const headers = { 'matrixkv-keyspace': 'kube' };
     await fetch(`${cluster.url(0)}/v3/kv/put`, { method: 'POST', headers, body });
     await follow(page, 'Overview');
-    await untilText(page, 'keyspace kube is full (quota)');
+    await untilText(page, 'The cluster needs attention: keyspace kube is full');
     await follow(page, 'Keyspaces');
-    await page.getByRole('row', { name: /^kube Full: quota / }).waitFor();
+    await page.getByRole('row', { name: /^kube Full / }).waitFor();
     await assertAccessible(page);
+    await page.setViewportSize({ width: 390, height: 900 });
+    await page.getByRole('cell', { name: 'Full', exact: true }).waitFor();
+    await page.setViewportSize({ width: 1280, height: 900 });
     await follow(page, 'kube');
-    await untilText(page, 'The keyspace kube is full because its size has reached the quota');
+    await untilText(page.locator('.page-header'), 'Full');
+    await untilText(page, 'Keyspace kube is full because its size has reached the quota');
+  });
+
+  test('stops saying so without a reload once the quota is raised', async () => {
+    await post('/v1/keyspaces/kube/configure', { quotaBytes: 2 ** 23 });
+    await untilText(page.locator('.page-header'), 'Available');
+    assert.equal(await page.getByRole('alert').count(), 0);
   });
 
   test('names the limit on requests that a stored key needs', async () => {
@@ -354,6 +364,38 @@ describe('The key browser', { skip, timeout: 600_000 }, () => {
     await post('/v1/keyspaces/kube/configure', { maxRequestBytes: 1.5 * 2 ** 20 });
     await click(page, 'Refresh');
     await untilText(page, 'mkv keyspace set kube --max-request-bytes 2MiB');
+  });
+
+  test('shows interrupted restores, and how to continue or discard them', async () => {
+    const from = { source: 'keyspace dns of backup b1', revision: 7 };
+    await post('/v1/keyspaces', { name: 'dns', from, replace: true });
+    await post('/v1/keyspaces', { name: 'dns2', from });
+    await follow(page, 'Keyspaces');
+    await page.getByRole('row', { name: /^dns Replacement pending / }).waitFor();
+    await page.getByRole('row', { name: /^dns2 Incomplete / }).waitFor();
+    await untilText(page.getByRole('alert'), 'run it again, or mkv keyspace discard dns.');
+    await follow(page, 'dns2');
+    await untilText(page, 'No keys to show');
+    await untilText(page.getByRole('alert'), 'has 0 keys from keyspace dns of backup b1');
+    await assertAccessible(page);
+  });
+
+  test('explains a keyspace with its own users, until they are turned off', async () => {
+    await post('/v1/keyspaces/dns/configure', { authEnabled: true });
+    await page.goto(`${cluster.url(0)}/console/#/keyspaces/dns`);
+    await untilText(page, /requires one of its etcd users: use etcdctl as mkv keyspace show dns/);
+    await post('/v1/keyspaces/dns/configure', { authEnabled: false });
+    await untilText(page, 'The keyspace is empty');
+  });
+
+  test('reads the keys of a keyspace again after a timeout', async () => {
+    const json = { code: 14, message: 'etcdserver: request timed out' };
+    await page.route('**/v3/kv/range', (route) => route.fulfill({ status: 503, json }));
+    await page.goto(`${cluster.url(0)}/console/#/keyspaces/kube?key=/secrets`);
+    for (const title of ['Browse', 'Value']) await untilText(card(page, title), 'timed out');
+    await page.unrouteAll();
+    await untilText(card(page, 'Browse'), '/pods/10');
+    await untilText(card(page, 'Value'), 'Created at revision');
   });
 
   test('remembers the chosen theme', async () => {

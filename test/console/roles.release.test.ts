@@ -9,6 +9,7 @@ import { call } from '../harness/http-calls.ts';
 import { PlainNodes } from '../harness/plain-nodes.ts';
 import { until } from '../harness/until.ts';
 import {
+  assertAccessible,
   card,
   click,
   confirm,
@@ -26,6 +27,7 @@ describe('The console of a cluster with separate roles', { skip, timeout: 600_00
   let browser: Browser;
   let page: Page;
   let violations: string[];
+  let lostPage: string;
   before(async () => {
     [nodes, browser] = await Promise.all([
       PlainNodes.prepare({ nodes: 3 }),
@@ -64,7 +66,7 @@ describe('The console of a cluster with separate roles', { skip, timeout: 600_00
     await untilText(card(page, 'Details'), 'this node holds no data');
   });
 
-  test('lists the other keyspaces while one is unavailable', async () => {
+  test('names an unavailable keyspace and its node, and lists the others', async () => {
     const names = ['a', 'b', 'c', 'd'];
     for (const name of names) {
       const body = JSON.stringify({ name });
@@ -79,13 +81,23 @@ describe('The console of a cluster with separate roles', { skip, timeout: 600_00
     });
     await nodes.kill(2);
     await page.goto(`${nodes.url(0)}/console/#/keyspaces`);
-    const listed: string[] = [];
-    for (const title of ['Unavailable keyspaces', 'Available keyspaces']) {
-      const cells = card(page, title).locator('td:first-child');
-      await cells.first().waitFor();
-      listed.push(...(await cells.allTextContents()));
-    }
-    assert.deepEqual(listed.sort(), names);
+    await page
+      .getByRole('row', { name: /^\w Available / })
+      .first()
+      .waitFor();
+    await untilText(page.getByRole('alert'), /because node2 is unreachable/);
+    assert.deepEqual((await page.locator('td:first-child').allTextContents()).sort(), names);
+    assert.equal(await page.locator('td:nth-child(2)').first().textContent(), 'Unavailable');
+    await assertAccessible(page);
+    await follow(page, 'Overview');
+    await untilText(page.getByRole('status'), /Requests may fail: keyspaces? \w.* unavailable/);
+    const notice = page.getByRole('alert').first();
+    await notice.getByRole('link').first().click();
+    await untilText(page.locator('.page-header'), 'Unavailable');
+    await untilText(notice, /start node2, or if the data is lost, run mkv keyspace give-up/);
+    lostPage = page.url();
+    await follow(notice, 'node2');
+    await page.getByRole('heading', { name: 'node2' }).waitFor();
   });
 
   test('starts and cancels a drain', async () => {
@@ -99,5 +111,13 @@ describe('The console of a cluster with separate roles', { skip, timeout: 600_00
     await click(page, 'Cancel drain');
     await confirm(page, { button: 'Return to service', result: 'node2 is back in service' });
     assert.notEqual(await stateOf('node2'), 'draining');
+  });
+
+  test('shows the keys of a keyspace without a reload once its node is back', async () => {
+    await page.goto(lostPage);
+    await untilText(page, 'No keys to show');
+    await start(2, '--roles', 'data', '--labels', 'zone=east');
+    await untilText(page, 'The keyspace is empty');
+    assert.equal(await page.getByRole('alert').count(), 0);
   });
 });

@@ -1,6 +1,7 @@
 // Sends etcd's calls for one keyspace to the first node that responds. A write is retried only
 // if it certainly had no effect.
 
+import { explainOwnUsers, lacksEtcdUser } from '../../lib/api/keyspace/own-users.ts';
 import { must } from '../../lib/kernel/assert.ts';
 import { SystemClock, sleep } from '../../lib/kernel/clock.ts';
 import { type ErrorCode, MatrixError } from '../../lib/kernel/errors.ts';
@@ -149,10 +150,7 @@ function explain(cause: MatrixError, keyspace: string): MatrixError {
     const remedy = `raise its limit with \`mkv keyspace set ${keyspace} --max-request-bytes\``;
     return as(cause.code, `The request is too large for keyspace ${keyspace}: ${remedy}`);
   }
-  if (cause.text.endsWith('user name is empty')) {
-    const remedy = `use etcdctl as \`mkv keyspace show ${keyspace}\` prints it, or \`mkv keyspace set ${keyspace} --etcd-auth off\``;
-    return as('UNAUTHENTICATED', `Keyspace ${keyspace} requires one of its etcd users: ${remedy}`);
-  }
+  if (lacksEtcdUser(cause.text)) return as('UNAUTHENTICATED', explainOwnUsers(keyspace));
   if (cause.text.endsWith('key not found'))
     return as('NOT_FOUND', 'Key not found: in a keyspace, --keep-ttl needs an existing key');
   if (cause.text.endsWith('lease not found'))

@@ -72,8 +72,10 @@ export async function send(path: string, call: Call, signal: AbortSignal): Promi
     throw new ApiError(failure.error, { code: failure.code, isOutcomeUnknown });
   }
   // A rejected token is left to the permissions poll, which gets a clearer reason than etcd's.
-  if (keyspace !== undefined && typeof failure?.message === 'string')
-    throw new ApiError(failure.message, { code: 'ETCD', isOutcomeUnknown: false });
+  if (keyspace !== undefined && typeof failure?.message === 'string') {
+    const code = status === 400 || status === 403 ? 'ETCD_DENIED' : 'ETCD';
+    throw new ApiError(failure.message, { code, isOutcomeUnknown: false });
+  }
   throw unreachable(call, status);
 }
 

@@ -1,9 +1,9 @@
 // How nodes and shards appear wherever a page mentions them.
 
 import type { Shard } from '../../lib/api/admin/cluster.ts';
-import type { Tone } from '../model/health.ts';
 import type { ClusterNode, NodeState } from '../model/nodes.ts';
 import { keyspaceLabel, rangeOf, type ShardState } from '../model/shards.ts';
+import type { Tone } from '../model/tone.ts';
 import { KeyText, Status } from '../ui/elements.tsx';
 import { useSession } from '../ui/session.ts';
 

@@ -3,6 +3,7 @@
 // share six connections to a host.
 
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { hasCode } from '../api/request.ts';
 import { type Change, isWatchUnavailable, watchChanges, watchPath } from '../api/watch-api.ts';
 import { toBase64 } from '../model/bytes.ts';
 import { coalesce, type FeedState, startFeed } from '../model/change-feed.ts';
@@ -75,17 +76,26 @@ export function useLiveLoad<T extends { readonly range: KeyRange }>(
   load: (previous: T | undefined) => Promise<T>,
   { isActive, onShow }: LiveView,
 ): Loaded<T> {
-  const { keysRevision } = useSession();
-  const [retries, setRetries] = useState(0);
-  const loaded = useLoad(load, keysRevision + retries);
-  const { data, error } = loaded;
+  const loaded = useRetriedLoad(load, isActive);
+  const { data } = loaded;
   useLayoutEffect(() => {
     onShow(data?.range);
     return () => onShow(undefined);
   }, [data]);
-  // Retry on a timer, because a failed read has no range whose watch could trigger a reload.
+  return loaded;
+}
+
+/** Retries on a timer, because a failed read has no range whose watch could trigger a reload. */
+export function useRetriedLoad<T>(
+  load: (previous: T | undefined) => Promise<T>,
+  isActive: boolean,
+): Loaded<T> {
+  const { keysRevision } = useSession();
+  const [retries, setRetries] = useState(0);
+  const loaded = useLoad(load, keysRevision + retries);
+  const { error } = loaded;
   useLayoutEffect(() => {
-    if (!isActive || error === undefined) return undefined;
+    if (!isActive || error === undefined || hasCode(error, 'ETCD_DENIED')) return undefined;
     const timer = setTimeout(() => setRetries((count) => count + 1), RETRY_MS);
     return () => clearTimeout(timer);
   }, [isActive, error]);

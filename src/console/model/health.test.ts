@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ObservedKeyspace } from '../../lib/api/keyspace/keyspace-state.ts';
 import { sampleTopology } from '../testing/samples.ts';
 import { healthOf, securityWarnings } from './health.ts';
 
@@ -93,16 +94,25 @@ test('securityWarnings() keeps the auth check of a node that has authentication'
   assert.deepEqual(own, ["This node's auth check warns: the policy is stale"]);
 });
 
-test('healthOf() names the keyspaces that are full, or counts them', () => {
-  const healthWith = (names: string) => {
-    const fullKeyspaces = [...names].map((name) => ({ name, full: ['index'] }));
-    const { tone, causes } = healthOf(sampleTopology({}), {
-      timeMs: 0,
-      errorShare: 0,
-      fullKeyspaces,
-    });
-    return [tone, causes];
+test('healthOf() names the keyspaces with problems, or counts them', () => {
+  const open = { phase: 'open', source: '', keys: 0 } as const;
+  const healthWith = (keyspaces: readonly ObservedKeyspace[] | 'unknown'): string => {
+    const { tone, causes } = healthOf(sampleTopology(), { timeMs: 0, errorShare: 0, keyspaces });
+    return `${tone}: ${causes}`;
   };
-  assert.deepEqual(healthWith('a'), ['warning', 'keyspace a is full (index)']);
-  assert.deepEqual(healthWith('abcd'), ['warning', '4 keyspaces are full']);
+  const full = (names: string) => [...names].map((name) => ({ ...open, name, full: ['index'] }));
+  assert.equal(healthWith(full('a')), 'warning: keyspace a is full');
+  assert.equal(healthWith(full('abcd')), 'warning: 4 keyspaces are full');
+  assert.equal(
+    healthWith([
+      { ...open, name: 'a', readOnly: true },
+      { ...open, name: 'b' },
+    ]),
+    'warning: keyspace a is read-only',
+  );
+  assert.equal(
+    healthWith([...full('ab'), { name: 'c', phase: 'unavailable' }]),
+    'critical: keyspace c is unavailable and keyspaces a and b are full',
+  );
+  assert.match(healthWith('unknown'), /^neutral/);
 });

@@ -2,13 +2,16 @@
 
 import type { NodeHealth } from '../../lib/api/admin/activity.ts';
 import type { AuthStatus } from '../../lib/api/admin/auth.ts';
-import type { FullKeyspace } from '../../lib/api/keyspace/keyspace-fullness.ts';
+import {
+  type KeyspaceState,
+  type ObservedKeyspace,
+  problemsOfAll,
+} from '../../lib/api/keyspace/keyspace-state.ts';
 import { rejectsWrites } from '../../lib/kernel/cluster/disk-level.ts';
 import { countOf, formatList } from './format.ts';
+import { STATE_LOOKS } from './keyspace-states.ts';
 import { type ClusterNode, isOffline, type Topology } from './nodes.ts';
-
-/** `info` is planned work, and `neutral` means that the state is not known. */
-export type Tone = 'good' | 'info' | 'warning' | 'critical' | 'neutral';
+import type { Tone } from './tone.ts';
 
 export interface Health {
   readonly tone: Tone;
@@ -21,7 +24,7 @@ export interface Health {
 interface Activity {
   readonly timeMs: number;
   readonly errorShare: number;
-  readonly fullKeyspaces?: readonly FullKeyspace[];
+  readonly keyspaces?: readonly ObservedKeyspace[] | 'unknown';
 }
 
 const NAMED_MAX = 3;
@@ -31,7 +34,7 @@ const REPORTS_MS = 3_000;
 
 export function healthOf(
   topology: Topology,
-  { timeMs, errorShare, fullKeyspaces = [] }: Activity,
+  { timeMs, errorShare, keyspaces = [] }: Activity,
 ): Health {
   const { cluster, nodes, electedAtMs = -Infinity } = topology;
   if (cluster.prophet.leader === '') return unknownHealth('Prophet has no leader');
@@ -53,9 +56,9 @@ export function healthOf(
     errorShare >= ERROR_SHARE_MAX ? [`${Math.round(100 * errorShare)} % of the requests fail`] : [];
   const [outages, risks] = [outagesOf(topology), [...risksOf(topology), ...errors]];
   const drains = subjects(present, 'draining', ({ state }) => state === 'draining');
-  const full = describeFullKeyspaces(fullKeyspaces);
-  const causes = formatList([...outages, ...risks, ...full, ...drains]);
-  if (outages.length > 0) {
+  const problems = problemsOfAll(keyspaces === 'unknown' ? [] : keyspaces);
+  const causes = formatList([...describeKeyspaces(problems), ...outages, ...risks, ...drains]);
+  if (outages.length > 0 || problems.some(({ state }) => state === 'Unavailable')) {
     return { tone: 'critical', label: 'Impaired', verdict: 'Requests may fail', causes };
   }
   if (risks.length > 0) {
@@ -67,7 +70,8 @@ export function healthOf(
     label: 'Warning',
     verdict: 'The cluster needs attention',
   } as const;
-  if (full.length > 0) return { ...attention, causes };
+  if (keyspaces === 'unknown') return unknownHealth('the state of the keyspaces is not known yet');
+  if (problems.length > 0) return { ...attention, causes };
   const verdict = 'The cluster is healthy';
   if (drains.length > 0) return { tone: 'info', label: 'Draining', verdict, causes };
   if (cluster.warnings?.length) return { ...attention, causes: formatList(cluster.warnings) };
@@ -136,9 +140,19 @@ function risksOf({ cluster, nodes }: Topology): readonly string[] {
   ];
 }
 
-function describeFullKeyspaces(keyspaces: readonly FullKeyspace[]): readonly string[] {
-  if (keyspaces.length > NAMED_MAX) return [`${countOf(keyspaces.length, 'keyspace')} are full`];
-  return keyspaces.map(({ name, full }) => `keyspace ${name} is full (${full.join(', ')})`);
+/** For example `keyspaces a and b are read-only`, for each state. */
+function describeKeyspaces(problems: readonly KeyspaceState[]): readonly string[] {
+  return Array.from(
+    Map.groupBy(problems, ({ state }) => state),
+    ([state, group]) => {
+      const [names, { length }] = [group.map(({ name }) => name), group];
+      const { predicate } = STATE_LOOKS[state];
+      if (length === 1) return `keyspace ${names[0]} is ${predicate}`;
+      const subject =
+        length > NAMED_MAX ? countOf(length, 'keyspace') : `keyspaces ${formatList(names)}`;
+      return `${subject} are ${predicate}`;
+    },
+  );
 }
 
 function shardsHave(count: number, what: string): readonly string[] {

@@ -2,9 +2,9 @@
 
 import type { Replica, Shard } from '../../lib/api/admin/cluster.ts';
 import { type Bytes, base64Bytes, utf8 } from './bytes.ts';
-import type { Tone } from './health.ts';
 import { contains, type KeyRange } from './key-range.ts';
 import { isOffline, type Topology } from './nodes.ts';
+import type { Tone } from './tone.ts';
 
 export type ReplicaRole = 'leader' | 'follower' | 'learner';
 

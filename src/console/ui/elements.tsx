@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from 'preact';
 import type { Bytes } from '../model/bytes.ts';
-import type { Tone } from '../model/health.ts';
 import { formatKey } from '../model/key-notation.ts';
+import type { Tone } from '../model/tone.ts';
 import { Icon } from './icon.tsx';
 
 interface Parent {
@@ -69,7 +69,18 @@ export function Empty({ title, children }: Parent & { title: string }) {
 
 /** Stands in for data that has not arrived. */
 export function Pending({ error }: { error: Error | undefined }) {
-  return error ? <Empty title="No data">{error.message}</Empty> : <Empty title="Loading…" />;
+  return error ? (
+    <Empty title="No data">
+      <Prose text={error.message} />
+    </Empty>
+  ) : (
+    <Empty title="Loading…" />
+  );
+}
+
+/** A message of the API, whose commands are in backticks. */
+export function Prose({ text }: { text: string }) {
+  return text.split(/`([^`]*)`/).map((part, at) => (at % 2 === 0 ? part : <code>{part}</code>));
 }
 
 export function Facts({ facts }: { facts: Readonly<Record<string, ComponentChildren>> }) {

@@ -3,6 +3,7 @@
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
 import type { ListedEvent } from '../../lib/api/admin/activity.ts';
+import type { KeyspaceSurvey } from '../../lib/api/keyspace/keyspace-service.ts';
 import type { ShardList } from '../api/cluster-api.ts';
 import type { Entry } from '../api/keys-api.ts';
 import type { Access } from '../model/access.ts';
@@ -17,6 +18,8 @@ export interface Session {
   readonly topology: Live<Topology>;
   readonly shards: Live<ShardList>;
   readonly traffic: Live<Traffic>;
+  /** Empty, and not polled, while the cluster has no keyspace. */
+  readonly survey: Live<KeyspaceSurvey>;
   readonly events: Live<readonly ListedEvent[]>;
   /** Changes when the keys on the page must be read again. */
   readonly keysRevision: number;

@@ -65,7 +65,7 @@ export function problemsOf(keyspace: ObservedKeyspace): readonly KeyspaceState[]
     const fact = `is closed until its restore or copy has finished, and has ${loaded(keyspace)}`;
     problems.push(finding(keyspace, 'Incomplete', fact, resume));
   } else if (readOnly === true) {
-    const remedy = `allow them with \`mkv keyspace set ${name} --no-read-only\``;
+    const remedy = `unless it has moved to another cluster, run \`mkv keyspace set ${name} --no-read-only\``;
     problems.push(finding(keyspace, 'ReadOnly', 'is read-only, so it rejects all writes', remedy));
   }
   if (full.length > 0) {
@@ -82,10 +82,11 @@ export function problemsOf(keyspace: ObservedKeyspace): readonly KeyspaceState[]
 
 /** The problems of all keyspaces, the most severe first. */
 export function problemsOfAll(keyspaces: readonly ObservedKeyspace[]): readonly KeyspaceState[] {
-  const order = Object.keys(KEYSPACE_STATES);
-  return keyspaces
-    .flatMap(problemsOf)
-    .sort((a, b) => order.indexOf(a.state) - order.indexOf(b.state));
+  return keyspaces.flatMap(problemsOf).sort((a, b) => severityOf(b) - severityOf(a));
+}
+
+export function severityOf({ state }: KeyspaceState): number {
+  return Object.keys(KEYSPACE_STATES).reverse().indexOf(state);
 }
 
 export function isFull({ state }: KeyspaceState): boolean {
