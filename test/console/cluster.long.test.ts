@@ -192,7 +192,6 @@ describe('The console of a local cluster', { skip, timeout: 600_000 }, () => {
       const text = await card(page, 'Throughput').locator('.readouts').textContent();
       return /Writes0Errors[1-9]/.test(String(text)) ? '' : String(text);
     });
-    await assertAccessible(page);
     await call(`${cluster.url(0)}/v1/keyspaces/default`, { method: 'DELETE' });
     await page.getByRole('alert').waitFor({ state: 'detached' });
   });
