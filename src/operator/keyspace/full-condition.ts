@@ -1,11 +1,8 @@
 // The condition `Full` of a MatrixKVKeyspace. It is separate from `Ready`, because clients can
 // still connect to a full keyspace, and must do so to free it.
 
-import {
-  describeFull,
-  isKnownLimit,
-  type KeyspaceLimit,
-} from '../../lib/api/keyspace/keyspace-fullness.ts';
+import { isKnownLimit, type KeyspaceLimit } from '../../lib/api/keyspace/keyspace-fullness.ts';
+import { describeState, isFull, problemsOf } from '../../lib/api/keyspace/keyspace-state.ts';
 import { conditionOf } from '../model/world.ts';
 import { type Finding, no, unknown, yes } from '../status/finding.ts';
 import type { KeyspaceWorld } from './keyspace-world.ts';
@@ -28,10 +25,11 @@ export const NOT_REPORTED = unknown({
 
 export function fullConditionOf({ resource, stored }: KeyspaceWorld): Finding {
   if (!('users' in stored)) return NOT_REPORTED;
-  const full = stored.keyspace?.full ?? [];
-  const reason = reasonOf(full);
-  if (reason === undefined) return no('SpaceAvailable', 'the keyspace has reached no limit');
-  return yes(reason, describeFull({ name: storedNameOf(resource), full }));
+  const keyspace = stored.keyspace && { ...stored.keyspace, name: storedNameOf(resource) };
+  const state = keyspace && problemsOf(keyspace).find(isFull);
+  const reason = reasonOf(keyspace?.full ?? []);
+  if (!state || !reason) return no('SpaceAvailable', 'the keyspace has reached no limit');
+  return yes(reason, describeState(state));
 }
 
 /** Whether the resource's condition contradicts the limits that its keyspace has reached. */

@@ -54,9 +54,3 @@ export function explainFull(full: readonly string[]): Explanation {
     remedy: [...new Set(texts.map(({ remedy }) => remedy))].join('; '),
   };
 }
-
-/** Such as `keyspace a is full because a disk is full: delete data, ...`. */
-export function describeFull({ name, full }: FullKeyspace): string {
-  const { cause, remedy } = explainFull(full);
-  return `keyspace ${name} is full because ${cause}: ${remedy}`;
-}
