@@ -70,7 +70,7 @@ export const MEMBERS: readonly Mutant[] = [
     edits: [
       {
         file: 'node/prophet/members/version-upgrade.ts',
-        replace: 'if (blockers.length > 0) return;',
+        replace: 'if (blockers.length > 0) return await this.#logOldestVersion(reports, deadline);',
         by: '',
       },
     ],

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { inspect } from 'node:util';
 import { utf8 } from '../../../lib/kernel/bytes.ts';
 import {
   SUPPORTED_CLUSTER_VERSION as NEW,
@@ -62,6 +63,18 @@ for (const [releases, blockedBy] of [
   test(`no node stores the version while ${blockedBy}`, async () => {
     const { status } = await clusterOf(releases);
     assert.deepEqual(await status(), [OLD, OLD, blockedBy]);
+  });
+}
+
+for (const [releases, isLogged] of [
+  [{ n2: OLD, n3: 0, store: NEW }, true],
+  [{ n2: NEW, n3: NEW, store: OLD }, true],
+  [{ n2: NEW, n3: 0, store: NEW }, false],
+] as const) {
+  test(`a new cluster logs the oldest version only for an older node: ${inspect(releases)}`, async () => {
+    const { setting, status } = await clusterOf(releases);
+    assert.deepEqual((await status()).slice(0, 2), [OLD, OLD]);
+    assert.equal(setting.machine.hasRaisedVersion, isLogged);
   });
 }
 

@@ -6,6 +6,7 @@
 // 3. The group commits the version. No member can misread that command, or any that follows.
 
 import type { Clock } from '../../../lib/kernel/clock.ts';
+import { OLDEST_CLUSTER_VERSION } from '../../../lib/kernel/cluster/cluster-version.ts';
 import { isClaimed, type Member, resolveMembers } from '../../../lib/kernel/cluster/membership.ts';
 import { MatrixError } from '../../../lib/kernel/errors.ts';
 import type { StoreId } from '../../../lib/kernel/ids.ts';
@@ -23,6 +24,9 @@ export interface VersionUpgradeOptions {
   readonly clock: Clock;
   readonly propose: (command: Command, deadline: number) => Promise<number>;
 }
+
+/** By the name of the member. Undefined if it has not responded. */
+type Reports = ReadonlyMap<string, VersionReport | undefined>;
 
 const NAMED_MAX = 5;
 
@@ -51,8 +55,8 @@ export class VersionUpgrade {
   }
 
   /**
-   * Does nothing while a node is too old or unreachable. Rejects with UNAVAILABLE while the members
-   * are storing the version.
+   * Raises nothing while a node is too old or unreachable. Rejects with UNAVAILABLE while the
+   * members are storing the version.
    */
   async raise(deadline: number): Promise<void> {
     const { local, propose } = this.#options;
@@ -64,7 +68,7 @@ export class VersionUpgrade {
       ...(stored < version ? this.#storeBlockers(version) : []),
     ];
     this.#blockedBy = [...new Set(blockers)].slice(0, NAMED_MAX).join(', ');
-    if (blockers.length > 0) return;
+    if (blockers.length > 0) return await this.#logOldestVersion(reports, deadline);
     await local.storeVersion(version);
     const confirmed = await this.#fetchVersions();
     if ([...confirmed.values()].some((report) => (report?.clusterVersion ?? 0) < version)) {
@@ -73,7 +77,19 @@ export class VersionUpgrade {
     await propose({ type: 'raise-version', version }, deadline);
   }
 
-  async #fetchVersions(): Promise<ReadonlyMap<string, VersionReport | undefined>> {
+  /**
+   * The previous release does not assume the oldest version. If one of its nodes led without that
+   * version in the log, it would reject keyspaces and policy changes while any node is down.
+   */
+  async #logOldestVersion(reports: Reports, deadline: number): Promise<void> {
+    const { machine, propose } = this.#options;
+    const members = [...reports.values()].map((report) => report?.supportedVersion);
+    const supported = [...members, ...this.#supportedByStore.values()];
+    if (machine.hasRaisedVersion || !supported.includes(OLDEST_CLUSTER_VERSION)) return;
+    await propose({ type: 'raise-version', version: OLDEST_CLUSTER_VERSION }, deadline);
+  }
+
+  async #fetchVersions(): Promise<Reports> {
     const { machine, local } = this.#options;
     const { membership } = machine.state;
     const hasReplica = (member: Member): boolean => membership === undefined || isClaimed(member);

@@ -78,9 +78,9 @@ export class ProphetMachine implements StateMachine {
     };
   }
 
-  /** False in a new cluster, which only assumes the oldest version. */
+  /** False while the oldest version is only assumed, as in a new cluster. */
   get hasRaisedVersion(): boolean {
-    return this.#raisedVersion > 0;
+    return this.#raisedVersion >= OLDEST_CLUSTER_VERSION;
   }
 
   get #clusterVersion(): number {
