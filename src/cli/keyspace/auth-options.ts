@@ -59,6 +59,14 @@ export function noteClientCa({ clientCa }: AuthOptions, terminal: Terminal): voi
     terminal.note('A client authority applies on all nodes that run with --auth, and on no others');
 }
 
+/** Release 0.2.0 gave such certificates all permissions. Their error cannot name the remedy. */
+export function warnIfAuthorityLacksAuth({ name, auth }: KeyspaceStatus, terminal: Terminal): void {
+  if (auth?.enabled !== false || auth.clientAuthorities.length === 0) return;
+  terminal.note(
+    `Warning: keyspace ${name} checks the certificates of its client CA although etcd authentication is off: add an etcd user with a role for each common name, and run \`mkv keyspace set ${name} --etcd-auth on\``,
+  );
+}
+
 export function describeAuth({ auth }: KeyspaceStatus): string {
   if (auth === undefined) return 'off';
   const { enabled, users, roles, clientAuthorities } = auth;

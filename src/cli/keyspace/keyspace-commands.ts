@@ -19,6 +19,7 @@ import {
 } from '../../lib/api/keyspace/request-limits.ts';
 import { hasCode, MatrixError } from '../../lib/kernel/errors.ts';
 import { formatDuration, formatSize } from '../../lib/kernel/quantity.ts';
+import { type AuthApi, authApiOf } from '../auth/auth-api.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError, usageError } from '../exit-codes.ts';
 import { formatTable } from '../output/table.ts';
@@ -29,6 +30,7 @@ import {
   authSettingsOf,
   describeAuth,
   noteClientCa,
+  warnIfAuthorityLacksAuth,
 } from './auth-options.ts';
 import { addCopyCommand } from './copy-command.ts';
 import { connectionAdvice, etcdctlCommand } from './etcdctl-command.ts';
@@ -133,10 +135,22 @@ async function runCreate(
     });
   warnIfFull(status, terminal);
   noteClientCa(options, terminal);
+  await noteEarlierGrants(name, await authApiOf(options, context), terminal);
   if (options.output === 'json')
     return printJson(terminal, { ...status, etcdctl: etcdctlCommand(status, target) });
   terminal.out(`OK, created keyspace ${name} with ${describeSettings(status)}\n`);
   terminal.note(connectionAdvice(status, target));
+}
+
+/** A role may be meant for an earlier tenant, because release 0.2.0 kept it after a delete. */
+async function noteEarlierGrants(name: string, api: AuthApi, terminal: Terminal): Promise<void> {
+  // The keyspace is created, so the command must not fail.
+  for (const role of await api.roles().catch(() => [])) {
+    if (!role.permissions.some((one) => one.type === 'keyspace' && one.name === name)) continue;
+    terminal.note(
+      `Role ${role.name} already has access. If that was meant for an earlier keyspace, run \`mkv role revoke ${role.name} --keyspace ${name}\``,
+    );
+  }
 }
 
 async function runShow(
@@ -311,7 +325,9 @@ async function askForName(name: string, terminal: Terminal): Promise<string | un
 
 function warnAboutProblems(keyspace: SurveyedKeyspace, terminal: Terminal): void {
   for (const one of problemsOf(keyspace)) terminal.note(`Warning: ${describeState(one)}`);
-  if (keyspace.phase !== 'unavailable') warnIfOversized(keyspace, terminal);
+  if (keyspace.phase === 'unavailable') return;
+  warnIfOversized(keyspace, terminal);
+  warnIfAuthorityLacksAuth(keyspace, terminal);
 }
 
 function warnIfOversized(status: KeyspaceStatus, terminal: Terminal): void {

@@ -99,10 +99,11 @@ test('a delete removes the permissions, and the discard of a failed copy does no
   await ok('role grant team --keyspace app');
   await fetch(`${node.url}/v1/keyspaces`, { method: 'POST', headers, body });
   assert.match(await ok('keyspace discard app'), /discarded the unfinished keyspace/);
-  await ok('keyspace create app');
+  await fails('keyspace create app', 0, /Role team already.*`mkv role revoke team --keyspace app`/);
   assert.match(await ok('role list'), /app/);
   await ok('keyspace delete app --yes');
   assert.doesNotMatch(await ok('role list'), /app/);
+  await fails('keyspace create app', 0, /^Connect with/);
 });
 
 test('a client authority is read as people save it, and removed', async (context) => {
@@ -122,5 +123,10 @@ test('a client authority is read as people save it, and removed', async (context
   await fails(`keyspace create c --client-ca ${file}`, 0, /with --auth/);
   assert.equal((await json('keyspace show c')).auth.clientAuthorities.length, 1);
   assert.match(await ok('keyspace list'), /^c .* on$/m);
+  await fails('keyspace show c', 0, /^$/);
+  await ok('keyspace set c --etcd-auth off');
+  for (const line of ['keyspace show c', 'keyspace list'])
+    await fails(line, 0, /add an etcd user.*`mkv keyspace set c --etcd-auth on`/);
+  await ok('keyspace set c --etcd-auth on');
   assert.match(await ok('keyspace set c --no-client-ca'), /on, with .* 0 client CAs/);
 });
