@@ -4,6 +4,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { SecureContext } from 'node:tls';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { MatrixError } from '../../../src/lib/kernel/errors.ts';
@@ -17,7 +18,11 @@ import {
 import { KV as Native } from '../../../src/lib/wire/gen/matrixkv/v1/kv_pb.ts';
 import { toMethodDefinition } from '../../../src/lib/wire/grpc/grpc.ts';
 import { dialDuplex } from '../../../src/lib/wire/grpc/grpc-streams.ts';
-import { UnaryChannel, type UnaryMethod } from '../../../src/lib/wire/grpc/unary-channel.ts';
+import {
+  type ChannelTarget,
+  UnaryChannel,
+  type UnaryMethod,
+} from '../../../src/lib/wire/grpc/unary-channel.ts';
 import { NOOP_EVENTS } from '../../../src/lib/wire/streams/link.ts';
 import { until } from '../../harness/until.ts';
 
@@ -28,6 +33,8 @@ const REDIAL_MS = 100;
 /** The revision of the first write to a keyspace. */
 const FIRST_REVISION = 2;
 const ALL = { key: utf8('\0'), rangeEnd: utf8('\0') };
+
+type Target = Pick<ChannelTarget, 'address' | 'secureContext'>;
 
 interface State {
   readonly count: number;
@@ -86,17 +93,9 @@ export class GrpcLoad {
   #writes = 0;
   #isStopped = false;
 
-  static async start(urls: readonly string[]): Promise<GrpcLoad> {
-    // Calls that name no keyspace reach this one. The watches need its whole history.
-    const body = JSON.stringify({ name: 'default', retentionMs: 0 });
-    const headers = { 'content-type': 'application/json' };
-    const response = await fetch(`${urls[0]}/v1/keyspaces`, { method: 'POST', headers, body });
-    assert.ok(response.ok, await response.text());
-    return new GrpcLoad(urls);
-  }
-
-  private constructor(urls: readonly string[]) {
-    this.#nodes = urls.map((url) => new Node(new URL(url).host));
+  /** Needs an unused keyspace `default` that keeps its whole history. */
+  constructor(urls: readonly string[], secureContext?: SecureContext) {
+    this.#nodes = urls.map((url) => new Node({ address: new URL(url).host, secureContext }));
     const report = (error: unknown): unknown => this.#failures.push(error);
     for (const node of this.#nodes) node.watch().catch(report);
     this.#writers = Object.entries(KINDS).flatMap(([name, kind]) =>
@@ -187,14 +186,14 @@ export class GrpcLoad {
 class Node {
   /** What its watch has delivered, as `key=value` by revision. */
   readonly events = new Map<number, string>();
-  readonly #address: string;
+  readonly #target: Target;
   readonly #closed = new AbortController();
   #channel: UnaryChannel;
   /** Odd during a restart. */
   #phase = 0;
 
-  constructor(address: string) {
-    this.#address = address;
+  constructor(target: Target) {
+    this.#target = target;
     this.#channel = this.#dial();
   }
 
@@ -243,7 +242,7 @@ class Node {
     const responses = new PassThrough({ objectMode: true, signal: this.#closed.signal });
     const method = toMethodDefinition<WatchRequestInit, WatchResponse>(Watch, Watch.methods.watch);
     const link = dialDuplex(
-      { address: this.#address, method, keepaliveTimeoutMs: PATIENCE_MS },
+      { ...this.#target, method, keepaliveTimeoutMs: PATIENCE_MS },
       {
         ...NOOP_EVENTS,
         onFrame: (response) => responses.write(response),
@@ -270,8 +269,7 @@ class Node {
   }
 
   #dial(): UnaryChannel {
-    const target = { address: this.#address, secureContext: undefined, responseBytesMax: 2 ** 20 };
-    return new UnaryChannel(target, new SystemClock());
+    return new UnaryChannel({ ...this.#target, responseBytesMax: 2 ** 20 }, new SystemClock());
   }
 }
 

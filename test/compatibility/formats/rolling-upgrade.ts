@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
-import { type Client, connect } from '../../../src/client/connect.ts';
+import { connect } from '../../../src/client/connect.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import { isObject } from '../../../src/lib/kernel/json-reader.ts';
@@ -16,67 +16,11 @@ import { PlainNodes } from '../../harness/plain-nodes.ts';
 import { until } from '../../harness/until.ts';
 import { GrpcLoad } from './grpc-load.ts';
 import { KeyspaceLoad } from './keyspace-load.ts';
+import { LibraryLoad } from './library-load.ts';
 import { installRelease, loadModule } from './release-modules.ts';
 
 const NODES = [0, 1, 2];
 const PATIENCE_MS = 120_000;
-const WRITERS_PER_CLIENT = 8;
-const KEYS_PER_WRITER = 100;
-const VALUE_BYTES = [20, 1_000, 5_000];
-const WRITES_PER_STAGE = 5_000;
-
-/** Each writer has its own keys, and reads each key before overwriting it. */
-class Load {
-  readonly values = new Map<string, string>();
-  readonly failures: string[] = [];
-  writes = 0;
-  readonly #writers: Promise<void>[] = [];
-  #isStopped = false;
-
-  add(client: Client): void {
-    for (let count = 0; count < WRITERS_PER_CLIENT; count += 1) {
-      const writer = this.#write(client, `writer-${this.#writers.length}`);
-      this.#writers.push(writer.catch((error: unknown) => void this.failures.push(String(error))));
-    }
-  }
-
-  /** Runs the load for a fixed number of writes against the current mix of nodes. */
-  async pass(stage: string): Promise<void> {
-    const goal = this.writes + WRITES_PER_STAGE;
-    await until({ what: stage, withinMs: PATIENCE_MS }, () =>
-      this.writes >= goal || this.failures.length > 0 ? '' : `${goal - this.writes} writes`,
-    );
-    assert.deepEqual(this.failures, []);
-    console.log(`${stage}: ${this.writes} writes and as many reads, none failed`);
-  }
-
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    await Promise.all(this.#writers);
-  }
-
-  async #write(client: Client, name: string): Promise<void> {
-    for (let number = 0; !this.#isStopped; number += 1) {
-      const key = `${name}/${number % KEYS_PER_WRITER}`;
-      assert.equal((await client.get(key))?.text, this.values.get(key), key);
-      const value = `${number} `.padEnd(VALUE_BYTES[number % VALUE_BYTES.length] ?? 0, '.');
-      await client.put(key, value);
-      this.values.set(key, value);
-      this.writes += 1;
-      if (number % KEYS_PER_WRITER === 1) await this.#readAll(client, `${name}/`);
-    }
-  }
-
-  async #readAll(client: Client, prefix: string): Promise<void> {
-    const keys = [...this.values.keys()].filter((key) => key.startsWith(prefix)).sort();
-    const expected = keys.map((key) => this.values.get(key));
-    const many = await client.getMany(keys);
-    for (const items of [many, await Array.fromAsync(client.scan({ prefix }))]) {
-      const found = items.map((item) => item?.text);
-      assert.deepEqual(found, expected, prefix);
-    }
-  }
-}
 
 await using release = await installRelease(must(process.argv[2], 'An earlier commit is named'));
 const earlierMain = resolve(release.path, 'src/node/main.ts');
@@ -85,7 +29,7 @@ const connectEarlier: typeof connect = (await loadModule(release.path, 'client/c
 ];
 const flags = ['--shard-capacity', '512KiB'];
 const nodes = await PlainNodes.prepare({ nodes: NODES.length, flags });
-const load = new Load();
+const load = new LibraryLoad();
 await using stack = new AsyncDisposableStack();
 stack.defer(() => nodes.close());
 stack.defer(() => load.stop());
@@ -95,7 +39,10 @@ const endpoints = NODES.map((index) => nodes.peerAddress(index));
 const clients = [await connect({ endpoints }), await connectEarlier({ endpoints })] as const;
 for (const client of clients) load.add(client);
 const tenant = await KeyspaceLoad.create(nodes.url(0));
-const grpc = stack.adopt(await GrpcLoad.start(nodes.urls()), (started) => started.close());
+const body = JSON.stringify({ name: 'default', retentionMs: 0 });
+const headers = { 'content-type': 'application/json' };
+assert.ok((await fetch(`${nodes.url(0)}/v1/keyspaces`, { method: 'POST', headers, body })).ok);
+const grpc = stack.adopt(new GrpcLoad(nodes.urls()), (started) => started.close());
 
 function pass(index: number, stage: string): Promise<void> {
   return tenant.during(nodes.url(index), Promise.all([load.pass(stage), grpc.pass(stage)]));
