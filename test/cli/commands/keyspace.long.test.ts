@@ -181,9 +181,18 @@ test('the list and the metrics show the usage of a keyspace until it is deleted'
     (await (await fetch(`${node.url}/metrics`)).text()).match(/^\w+(?={keyspace="default"})/gm);
   assert.deepEqual(
     await series(),
-    ['requests_total', 'thread_seconds_total', 'memory_bytes', 'watches'].map(
-      (name) => `matrixkv_keyspace_${name}`,
-    ),
+    [
+      'size_bytes',
+      'quota_bytes',
+      'keys',
+      'read_only',
+      'requests_total',
+      'received_bytes_total',
+      'sent_bytes_total',
+      'thread_seconds_total',
+      'memory_bytes',
+      'watches',
+    ].map((name) => `matrixkv_keyspace_${name}`),
   );
   await node.ok(['keyspace', 'delete', 'default', '--yes']);
   assert.equal(await series(), null);
