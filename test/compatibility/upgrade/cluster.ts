@@ -100,7 +100,7 @@ export class Cluster implements AsyncDisposable {
 
   async untilResponse(line: string, expected: RegExp, node = 0): Promise<void> {
     await until({ what: `${line} matches ${expected}`, withinMs: PATIENCE_MS }, async () => {
-      if (!this.nodes.isRunning(node)) return this.nodes.output(node);
+      if (!this.nodes.isRunning(node)) return `a node: ${this.nodes.output(node)}`;
       const response = await this.send(line, undefined, { node });
       return expected.test(response) ? '' : `more than ${response}`;
     });

@@ -91,7 +91,7 @@ test('step 19: a new cluster waits for all its founders', async () => {
   await using cluster = await Cluster.prepare({ isProtected: false });
   for (const index of [0, 1]) cluster.start(index, NEW);
   await until({ what: 'the missing founder is named', withinMs: PATIENCE_MS }, () =>
-    cluster.nodes.output(0).includes('"unreachable":["node2"]') ? '' : cluster.nodes.output(0),
+    cluster.nodes.output(0).includes('"unreachable":["node2"]') ? '' : 'its name in the log',
   );
   assert.match(await cluster.send('GET /readyz'), /^503 .*all of --initial-prophet/s);
   cluster.start(2, NEW);
