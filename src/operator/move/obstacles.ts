@@ -1,5 +1,6 @@
 // Finds the reason why a keyspace cannot move safely. Pure.
 
+import { DEFAULT_KEYSPACE } from '../../lib/api/keyspace/keyspace-name.ts';
 import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
 import { isMoveSource } from '../../lib/api/keyspace/move-source.ts';
 import { OWNER_VERSION } from '../../lib/kernel/cluster/cluster-version.ts';
@@ -52,6 +53,8 @@ function inKeyspaces({ resource, source, target }: Sides): string | undefined {
   const [{ keyspace }, found] = [source, target.keyspace];
   if (keyspace?.phase !== 'open' || keyspace.owner?.uid !== resource.metadata.uid)
     return 'the resource has no open keyspace: see its condition Ready';
+  if (keyspace.name === DEFAULT_KEYSPACE)
+    return `a client that is still connected would create it again, because it is named ${DEFAULT_KEYSPACE}`;
   if (keyspace.replacement !== undefined) return 'the keyspace is being restored';
   if (keyspace.readOnly === true) return 'the keyspace is read-only';
   if (keyspace.oversizedPutBytes !== undefined)
