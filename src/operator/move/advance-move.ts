@@ -5,6 +5,7 @@
 //
 // Invariants: clients reach B only after the second arrow, which needs B open and A read-only. A
 // becomes writable again only after B can no longer open, and is deleted only after that arrow.
+// If A has no keyspace, there is nothing to copy, and the second state is skipped.
 
 import type { KeyspaceStatus } from '../../lib/api/keyspace/keyspace-service.ts';
 import { AssertionError, must } from '../../lib/kernel/assert.ts';
@@ -63,6 +64,8 @@ async function accept(move: Move): Promise<MoveProgress> {
   const { resource, cluster } = move;
   const [place, name] = [placeOf(resource), wantedClusterOf(resource)];
   const target = name.includes('/') ? undefined : await move.observeCluster(name);
+  if (target !== undefined && (await hasNothingToMove(move)))
+    return { place: { cluster: name, movingFrom: nameOf(cluster) }, finding: switching(name) };
   const obstacle = target
     ? await readObstacle(move, target)
     : `namespace ${resource.metadata.namespace} has no MatrixKVCluster ${name}, and a keyspace moves only within its namespace`;
@@ -165,14 +168,15 @@ async function prepareTrust(move: Move, destination: World): Promise<Finding | u
 
 /**
  * The source goes before the Service switches, so that no client reads stale data there. Writes
- * fail meanwhile, so its users are left to the sweeper.
+ * fail meanwhile, so its users are left to the sweeper. It stays if it has become the only copy.
  */
 async function removeSource(move: Move, from: string): Promise<MoveProgress> {
   const { resource, cluster, kube } = move;
   const former = await move.observeCluster(from);
   const keyspace = former && keyspaceIn(former, move);
   const source = keyspace && (await readKeyspace(keyspace));
-  if (keyspace && source?.phase === 'open' && source.owner?.uid === resource.metadata.uid) {
+  const isOwn = source?.phase === 'open' && source.owner?.uid === resource.metadata.uid;
+  if (keyspace && isOwn && (await readCopy(move, cluster))?.phase === 'open') {
     if (source.readOnly !== true)
       throw new Error(`the keyspace was made writable in cluster ${from}: delete it there`);
     await deleteKeyspace(keyspace);
@@ -180,6 +184,12 @@ async function removeSource(move: Move, from: string): Promise<MoveProgress> {
   const { job } = await readRun(resource, kube);
   if (job !== undefined) await deleteObject(kube, job);
   return { place: { cluster: nameOf(cluster) } };
+}
+
+/** The status can name such a cluster after a loss of data, or of the status itself. */
+async function hasNothingToMove(move: Move): Promise<boolean> {
+  if (findClusterObstacle(move.cluster) !== undefined) return false;
+  return (await readKeyspace(keyspaceIn(move.cluster, move))) === undefined;
 }
 
 async function readObstacle(move: Move, target: World): Promise<string | undefined> {

@@ -11,6 +11,8 @@ import { must } from '../../../src/lib/kernel/assert.ts';
 import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import { trustOnly } from '../../../src/lib/wire/tcp/server-trust.ts';
+import { LABELS } from '../../../src/operator/cluster/names.ts';
+import { applyStatus } from '../../../src/operator/execute/object-writer.ts';
 import { type MatrixKVKeyspace, SWITCH_TO } from '../../../src/operator/keyspace/resource.ts';
 import { KINDS } from '../../../src/operator/kube/kube-client.ts';
 import { conditionOf } from '../../../src/operator/model/world.ts';
@@ -46,6 +48,7 @@ suite('Moves of a keyspace', { skip: kube.skip }, () => {
 
   test('a control plane keeps its writes and its watches when it moves', moveControlPlane);
   test('a move outlasts a killed Job, lost responses and restarts of the operator', moveWithFaults);
+  test('a move keeps its source if the copy is lost, and can return to it', moveWithLostCopy);
 });
 
 async function moveControlPlane(t: TestContext): Promise<void> {
@@ -170,6 +173,33 @@ async function moveWithFaults(t: TestContext): Promise<void> {
   );
   const kept = JSON.parse((await clusters.demo.mkv('keyspace', 'show', 'shop')).out);
   assert.deepEqual([kept.readOnly, kept.owner.released], [false, true]);
+}
+
+async function moveWithLostCopy(t: TestContext): Promise<void> {
+  const s = await Scenario.open(t, plane(), 'lost');
+  const clusters = await startClusters(t, s, { hasTls: false });
+  await s.create(KINDS.keyspace, 'shop', { spec: { cluster: 'demo' } });
+  await untilIn(clusters, 'demo');
+  await s.patch(KINDS.keyspace, 'shop', { spec: { cluster: 'next' } });
+  await s.untilEqual(() => s.names(KINDS.job), ['shop-move']);
+  await s.stopOperator();
+  await runMovePod(clusters);
+
+  // The operator stops right after its commit, and the target loses its data meanwhile.
+  const resource: MatrixKVKeyspace = await s.get(KINDS.keyspace, 'shop');
+  const place = { cluster: 'next', movingFrom: 'demo', movingTo: undefined };
+  await applyStatus(s.admin, resource, { ...resource.status, ...place });
+  await clusters.next.mkv('keyspace', 'delete', 'shop', '--yes');
+  await s.startOperator(OPERATOR);
+  await untilKeyspace(s, { name: 'shop', reason: 'KeyspaceLost' });
+  const unfreeze = await clusters.demo.mkv('keyspace', 'set', 'shop', '--no-read-only');
+  assert.equal(unfreeze.code, 0, unfreeze.notes);
+
+  await s.patch(KINDS.keyspace, 'shop', { spec: { cluster: 'demo' } });
+  await untilIn(clusters, 'demo');
+  const service = await s.get(KINDS.service, 'shop-etcd');
+  assert.equal(Object(service).spec.selector[LABELS.instance], 'demo');
+  assert.deepEqual(await s.names(KINDS.job), []);
 }
 
 interface Store {
