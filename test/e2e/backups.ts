@@ -10,13 +10,14 @@ import type { BackupStatus, RestoreStatus } from '../../src/operator/backup/reso
 import { conditionOf } from '../../src/operator/model/world.ts';
 import { BUCKET, Seaweed, SKIP_WITHOUT_SEAWEED, WRITER } from '../cli/backup/seaweed.ts';
 import { run } from './command.ts';
-import { untilTrue } from './database.ts';
+import { NAMESPACE, untilTrue } from './database.ts';
 import { apply, look } from './kubernetes.ts';
 import { readSession } from './session.ts';
 
 const WAIT_MS = 300_000;
 /** The kubelet must not expand the variable. */
 export const PREFIX = 'demo/$(AWS_REGION)';
+export const VOLUME = { persistentVolumeClaim: { claimName: 'backups' } };
 const KEY = randomBytes(32).toString('base64');
 
 export const SKIP_WITHOUT_S3 = readSession().ownsMachines
@@ -41,6 +42,15 @@ export async function createSecrets(namespace: string): Promise<void> {
   }
 }
 
+export async function createBackupVolume(): Promise<void> {
+  await apply({
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { name: VOLUME.persistentVolumeClaim.claimName, namespace: NAMESPACE },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  });
+}
+
 export async function applyExample(
   file: string,
   namespace: string,
@@ -55,6 +65,29 @@ export async function applyExample(
 
 export function locationOf({ endpoint }: Seaweed, prefix = PREFIX): object {
   return { s3: { endpoint, bucket: BUCKET, prefix, credentialsSecret: 's3' } };
+}
+
+/** Returns the reason of the condition Complete. */
+export async function restoreKeyspace(name: string, spec: object): Promise<string | undefined> {
+  await applyExample('restore-keyspace', NAMESPACE, spec, name);
+  const status = await untilStatus(
+    NAMESPACE,
+    `restores/${name}`,
+    ({ phase }) => phase === 'Completed',
+  );
+  return conditionOf({ status }, 'Complete')?.reason;
+}
+
+export function untilReason(
+  namespace: string,
+  resource: string,
+  reasons: Readonly<Record<string, string>>,
+): Promise<unknown> {
+  return untilStatus(namespace, resource, (status) =>
+    Object.entries(reasons).every(
+      ([type, reason]) => conditionOf({ status }, type)?.reason === reason,
+    ),
+  );
 }
 
 export async function untilVerified(namespace: string, backup: string): Promise<void> {

@@ -6,7 +6,8 @@ import { fileURLToPath } from 'node:url';
 import { extractSource } from '../harness/release-source.ts';
 import { CHART_PATH, type Image, installChart, nameOf, purgeChart } from './chart.ts';
 import { run, succeeds } from './command.ts';
-import { createDatabase, deleteDatabase, type Variant } from './database.ts';
+import { createDatabase, deleteDatabase, untilTrue, type Variant } from './database.ts';
+import { operatorPods } from './operator-pods.ts';
 import { step } from './progress.ts';
 import type { ScenarioName } from './scenarios.ts';
 
@@ -14,6 +15,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 const COMMIT = '208e9529bc068b133a2c8b0ccc30445d835a3c2f';
 const SHORT_COMMIT = COMMIT.slice(0, 7);
+const UPGRADE_MS = 120_000;
 
 export const LAST_RELEASE: Image = {
   repository: 'localhost/matrixkv',
@@ -31,7 +33,8 @@ export async function buildReleaseImages(
   scenarios: readonly ScenarioName[],
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  if (!scenarios.includes('from-release') || (await needsHistory()).skip !== undefined) return [];
+  const isNeeded = scenarios.some((name) => name.startsWith('from-release'));
+  if (!isNeeded || (await needsHistory()).skip !== undefined) return [];
   const name = nameOf(LAST_RELEASE);
   if (await succeeds(['docker', 'image', 'inspect', name])) return [name];
   await step(`Building ${name}`, async () => {
@@ -52,4 +55,17 @@ export async function installRelease(variant: Variant): Promise<void> {
   await using source = await extractSource(COMMIT);
   await installChart(LAST_RELEASE, { chart: join(source.path, CHART_PATH) });
   await createDatabase({ ...variant, image: LAST_RELEASE });
+}
+
+export async function upgradeOperator(image: Image): Promise<void> {
+  const oldOperators = (await operatorPods()).map(({ metadata }) => metadata.name);
+  await installChart(image);
+  await untilTrue('the old operator is gone', {
+    withinMs: UPGRADE_MS,
+    problem: async () =>
+      (await operatorPods())
+        .map(({ metadata }) => metadata.name)
+        .filter((name) => oldOperators.includes(name))
+        .join(),
+  });
 }

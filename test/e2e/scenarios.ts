@@ -10,6 +10,7 @@ export const SCENARIOS = {
   drain: 'drains cost no quorum even without the operator, and end on a Node with two data pods',
   'from-release':
     'operator and nodes are upgraded from the last release without a failed operation',
+  'from-release-tls': 'the same with TLS, a hosted Kubernetes and its continuous backup',
   monitoring: 'Prometheus discovers and scrapes every pod, and no alert fires',
   failover: 'leadership fails over when the pod of a leader is deleted or killed',
   volume: 'the replicas of a lost volume are re-replicated',

@@ -17,8 +17,12 @@ import {
 } from '../database.ts';
 import { isReady, kubectl } from '../kubernetes.ts';
 import { underLoad } from '../load.ts';
-import { operatorPods } from '../operator-pods.ts';
-import { installRelease, LAST_RELEASE, needsHistory } from '../previous-release.ts';
+import {
+  installRelease,
+  LAST_RELEASE,
+  needsHistory,
+  upgradeOperator,
+} from '../previous-release.ts';
 import { memberName, readReport } from '../prophet.ts';
 import { incarnationsOf, readRevisions, rollOut } from '../rollout.ts';
 import { needsMachines, readSession } from '../session.ts';
@@ -42,16 +46,7 @@ test('operator and nodes are upgraded from the last release', {
   const load = { context, setUp, image: LAST_RELEASE };
   await underLoad({ ...load, noFailuresAt: ['http', 'library'] }, async ({ tell }) => {
     const [pods, revisions] = [incarnationsOf(await allPods()), await readRevisions()];
-    const oldOperators = (await operatorPods()).map(({ metadata }) => metadata.name);
-    await installChart(image);
-    await untilTrue('the old operator is gone', {
-      withinMs: MIGRATE_MS,
-      problem: async () =>
-        (await operatorPods())
-          .map(({ metadata }) => metadata.name)
-          .filter((name) => oldOperators.includes(name))
-          .join(),
-    });
+    await upgradeOperator(image);
     // This changes no pod, and the cluster is whole only once the new operator has reconciled it.
     await changeCluster({ persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } });
     await untilWhole(MIGRATE_MS);

@@ -4,18 +4,21 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { conditionOf } from '../../../src/operator/model/world.ts';
 import { BUCKET, type Seaweed } from '../../cli/backup/seaweed.ts';
 import { countEtcdKeys } from '../../harness/outside-clients.ts';
 import {
   applyExample,
+  createBackupVolume,
   createSecrets,
   locationOf,
   PREFIX,
+  restoreKeyspace,
   SKIP_WITHOUT_S3,
   startS3,
+  untilReason,
   untilStatus,
   untilVerified,
+  VOLUME,
 } from '../backups.ts';
 import {
   changeCluster,
@@ -67,7 +70,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
     assert.deepEqual(await readShop(tenant), []);
 
     const start = performance.now();
-    assert.equal(await restore('first', spec), 'Restored');
+    assert.equal(await restoreKeyspace('first', spec), 'Restored');
     // The garbage collector remembers deleted owners, so it may delete their dependents once more.
     await untilShopHas(
       tenant,
@@ -78,11 +81,11 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
 
     // A GitOps tool may delete the resource and create it again.
     await kubectl('delete', 'mkvrestore', 'first', '-n', NAMESPACE);
-    assert.equal(await restore('first', spec), 'RestoredEarlier');
+    assert.equal(await restoreKeyspace('first', spec), 'RestoredEarlier');
     await tenant.kubectl('get', 'namespace', 'later');
 
     await tenant.stopControllers();
-    assert.equal(await restore('second', spec), 'Restored');
+    assert.equal(await restoreKeyspace('second', spec), 'Restored');
     await tenant.startControllers();
     await untilControllersWork(tenant);
     await untilShopHas(tenant, objects);
@@ -110,17 +113,11 @@ async function backUpTenants(s3: Seaweed): Promise<void> {
   await untilKeyspaceReady('tenant', TEAM);
   const team = ['--keyspace', '6ns-team-a-tenant'];
   await mkv('set', 'key', 'saved', ...team);
-  await apply({
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: { name: 'backups', namespace: NAMESPACE },
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-  });
+  await createBackupVolume();
   const encryptionKey = { secretName: 'backup-key' };
-  const volume = { persistentVolumeClaim: { claimName: 'backups' } };
   await applyExample('tenant', NAMESPACE, { destination: locationOf(s3, 'broken') }, 'broken');
   await applyExample('tenant', NAMESPACE, { destination: locationOf(s3, TEAM), encryptionKey });
-  await applyExample('tenant', NAMESPACE, { destination: volume, encryptionKey }, 'volume');
+  await applyExample('tenant', NAMESPACE, { destination: VOLUME, encryptionKey }, 'volume');
   await untilReason(NAMESPACE, 'backups/broken', { Ready: 'BackupFailed' });
   for (const name of [TEAM, 'volume']) await untilVerified(NAMESPACE, name);
   await untilReason(TEAM, 'keyspaces/tenant', { BackedUp: 'ContinuousBackup' });
@@ -137,24 +134,12 @@ async function backUpTenants(s3: Seaweed): Promise<void> {
 
   const { restorable } = await untilStatus(NAMESPACE, 'backups/volume', (one) => one.restorable);
   await mkv('set', 'key', 'lost', ...team);
-  const spec = { keyspace: `${TEAM}/tenant`, source: volume, at: restorable?.until };
-  assert.equal(await restore('team', spec), 'Restored');
+  const spec = { keyspace: `${TEAM}/tenant`, source: VOLUME, at: restorable?.until };
+  assert.equal(await restoreKeyspace('team', spec), 'Restored');
   assert.match(await mkv('get', 'key', ...team), /^saved/);
   await kubectl('delete', 'mkvbackup', 'broken', TEAM, 'volume', '-n', NAMESPACE);
   await untilReason(TEAM, 'keyspaces/tenant', { BackedUp: 'NoBackup' });
   await kubectl('delete', 'namespace', TEAM, '--timeout=120s');
-}
-
-function untilReason(
-  namespace: string,
-  resource: string,
-  reasons: Readonly<Record<string, string>>,
-): Promise<unknown> {
-  return untilStatus(namespace, resource, (status) =>
-    Object.entries(reasons).every(
-      ([type, reason]) => conditionOf({ status }, type)?.reason === reason,
-    ),
-  );
 }
 
 async function untilFollowing(): Promise<void> {
@@ -239,17 +224,6 @@ function untilShopHas(tenant: HostedControlPlane, objects: readonly string[]): P
       return objects.filter((line) => !found.includes(line)).join();
     },
   });
-}
-
-/** Returns the reason of the condition Complete. */
-async function restore(name: string, spec: object): Promise<string | undefined> {
-  await applyExample('restore-keyspace', NAMESPACE, spec, name);
-  const status = await untilStatus(
-    NAMESPACE,
-    `restores/${name}`,
-    ({ phase }) => phase === 'Completed',
-  );
-  return conditionOf({ status }, 'Complete')?.reason;
 }
 
 /** A controller gives each new namespace a ServiceAccount. */
