@@ -86,6 +86,8 @@ export const CONFIG = {
 
 /** Overrides of the default cluster spec. */
 export interface Variant {
+  /** For a second cluster in the namespace, which only `applyDatabase` knows. */
+  readonly name?: string;
   readonly image?: Image;
   readonly prophetPods?: number;
   readonly dataPods?: number;
@@ -113,7 +115,7 @@ function manifest(variant: Variant = {}): object {
   return {
     apiVersion: 'matrixkv.io/v1alpha1',
     kind: 'MatrixKVCluster',
-    metadata: { name: NAME, namespace: NAMESPACE },
+    metadata: { name: variant.name ?? NAME, namespace: NAMESPACE },
     spec: {
       version,
       image: { repository },

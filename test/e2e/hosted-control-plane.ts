@@ -75,6 +75,11 @@ export class HostedControlPlane {
     return new HostedControlPlane(tenant);
   }
 
+  async restartApiServer(): Promise<void> {
+    await kubectl('delete', 'pod', `${this.keyspace}-kube-apiserver`, '-n', this.#tenant.namespace);
+    await startPod(this.#tenant, await apiServerOf(this.#tenant));
+  }
+
   async startControllers(): Promise<void> {
     await startPod(this.#tenant, controllerManagerWith([]));
     this.#hasControllers = true;
