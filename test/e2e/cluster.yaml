@@ -4,7 +4,9 @@ kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 networking:
   kubeProxyMode: nftables # The kube-proxy image supports no other mode.
+runtimeConfig: {admissionregistration.k8s.io/v1beta1: "true"}
 featureGates:
+  MutatingAdmissionPolicy: true # For kamaji/local-images.yaml.
   PodTopologyLabelsAdmission: true # Pods get the zone label of their node, as they do by default from 1.35 on.
 nodes:
 - role: control-plane

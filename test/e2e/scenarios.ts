@@ -33,6 +33,7 @@ export const SCENARIOS = {
   'control-planes':
     'twenty kube-apiservers on three data pods outlast the loss of a pod and a volume',
   move: 'a hosted Kubernetes moves to another cluster, and fails writes for at most 15 s',
+  kamaji: "Kamaji's controller creates, restores, migrates and deletes two control planes",
   artifacts: 'the chart and install.yaml of npm run release install its image',
   uninstall: 'clusters outlive the operator and its chart',
   endurance: 'a cluster with two hosted control planes survives hours of random faults',

@@ -6,6 +6,7 @@ import { readVersion } from '../../src/lib/telemetry/version.ts';
 import type { Image } from './chart.ts';
 import { run, succeeds } from './command.ts';
 import { findDocker } from './docker.ts';
+import { buildKamajiImages } from './kamaji/controller.ts';
 import {
   buildNodeImage,
   createCluster,
@@ -66,7 +67,10 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
   const started = docker.move();
   if (!isKept) undo.use(started);
   const image = options.image ?? `${LOCAL_IMAGE}:${await readVersion()}`;
-  const releases = await buildReleaseImages(options.scenarios, signal);
+  const others = [
+    ...(await buildReleaseImages(options.scenarios, signal)),
+    ...(await buildKamajiImages(options.scenarios, signal)),
+  ];
   // A new cluster mostly waits for its components, so the image is built meanwhile.
   const build =
     options.image === undefined
@@ -88,7 +92,7 @@ async function ownPlace({ options, undo, signal }: SetUp): Promise<Place> {
     undo.defer(() => deleteCluster(cluster));
   }
   await build;
-  await loadImages(cluster, [image, ...releases]);
+  await loadImages(cluster, [image, ...others]);
   return { image: imageOf(image), ownsMachines: true };
 }
 
