@@ -5,7 +5,8 @@ import { allPods, NAME, NAMESPACE, untilTrue } from './database.ts';
 import { isReady, look, type Pod } from './kubernetes.ts';
 import { seconds } from './load.ts';
 
-const ROLL_MS = 360_000;
+/** Detects a rollout that stalls. On two slow cores, a pod takes about a minute. */
+const POD_MS = 180_000;
 
 interface StatefulSet {
   readonly status: { readonly updateRevision: string };
@@ -26,15 +27,18 @@ export async function rollOut(change: () => Promise<void>): Promise<string> {
   const old = new Set((await allPods()).map(({ metadata }) => metadata.uid));
   let mostAway = 0;
   await change();
-  const tookMs = await untilTrue('all pods are new', {
-    withinMs: ROLL_MS,
-    problem: async () => {
-      const present = (await allPods()).filter(isReady);
-      mostAway = Math.max(mostAway, old.size - present.length);
-      const left = present.filter(({ metadata }) => old.has(metadata.uid));
-      return left.length === 0 && present.length === old.size ? '' : `${left.length} are old`;
-    },
-  });
+  let tookMs = 0;
+  for (let wanted = 1; wanted <= old.size; wanted += 1) {
+    tookMs += await untilTrue(`${wanted} of ${old.size} pods are new`, {
+      withinMs: POD_MS,
+      problem: async () => {
+        const present = (await allPods()).filter(isReady);
+        mostAway = Math.max(mostAway, old.size - present.length);
+        const { length } = present.filter(({ metadata }) => !old.has(metadata.uid));
+        return length >= wanted ? '' : `${length} are new`;
+      },
+    });
+  }
   assert.equal(mostAway, 1, 'Pods unavailable at the same time');
   return `${old.size} pods replaced in ${seconds(tookMs)}`;
 }
