@@ -10,6 +10,7 @@ import { type Job, overKeys } from './load.ts';
 import { CALL_MS, type SecureCluster } from './secure-cluster.ts';
 
 const PODS = { key: utf8('/pods/'), rangeEnd: utf8('/pods0') };
+const COMPACTION_ROUNDS = 10;
 const WATCH_PODS = {
   requestUnion: { case: 'createRequest', value: { ...PODS, prevKv: true } },
 } as const;
@@ -26,8 +27,7 @@ export function keyspaceJobs(
   return [
     {
       name: 'etcd puts and ranges',
-      everyMs: 200,
-      run: overKeys({ count: 6, keys: 1_000 }, async (number) => {
+      run: overKeys({ count: 6, keys: 120 }, async (number) => {
         const key = utf8(`/pods/${number}`);
         await at(number).call(KV, KV.methods.put, { key, value: randomBytes(3_000) });
         await at(number + 1).call(KV, KV.methods.range, { ...PODS, key, limit: 3 });
@@ -35,22 +35,20 @@ export function keyspaceJobs(
     },
     {
       name: 'etcd watches',
-      everyMs: 1_000,
       run: () => Promise.all(watches.map(nextData)),
     },
     {
       name: 'etcd compactions',
-      everyMs: 30_000,
       run: async (round) => {
+        if (round % COMPACTION_ROUNDS !== 0) return;
         if (compactAt > 0) await at(round).call(KV, KV.methods.compact, { revision: compactAt });
         const { header } = await at(round).call(KV, KV.methods.range, { key: PODS.key });
         compactAt = header?.revision ?? 0;
       },
     },
-    { name: 'etcd connections', everyMs: 500, run: (round) => visit(cluster, round) },
+    { name: 'etcd connections', run: (round) => visit(cluster, round) },
     {
       name: 'etcd gateway connections',
-      everyMs: 1_000,
       run: async (round) => {
         const key = btoa('/leader');
         const watch = await cluster.open(round, '/v3/watch', { create_request: { key } });

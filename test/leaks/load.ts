@@ -1,36 +1,50 @@
-// Repeats jobs at a fixed rate, and counts their outcomes.
-
-import { performance } from 'node:perf_hooks';
-import { pause } from '../harness/until.ts';
+// Runs jobs in rounds, so that the work done does not depend on the speed of the machine.
 
 export interface Job {
   readonly name: string;
-  /** A job that takes longer starts again at once. */
-  readonly everyMs: number;
   readonly run: (round: number) => Promise<unknown>;
 }
 
 export interface JobCounts {
   readonly name: string;
-  readonly succeeded: number;
-  readonly failed: number;
-  readonly lastError: string;
+  succeeded: number;
+  failed: number;
+  lastError: string;
 }
 
-export async function repeat({ name, everyMs, run }: Job, stop: AbortSignal): Promise<JobCounts> {
-  const counts = { name, succeeded: 0, failed: 0, lastError: '' };
-  for (let round = 0; !stop.aborted; round += 1) {
-    const next = performance.now() + everyMs;
+export class Load {
+  readonly #jobs: ReadonlyMap<Job, JobCounts>;
+  #rounds = 0;
+
+  constructor(jobs: readonly Job[]) {
+    this.#jobs = new Map(
+      jobs.map((job) => [job, { name: job.name, succeeded: 0, failed: 0, lastError: '' }]),
+    );
+  }
+
+  get rounds(): number {
+    return this.#rounds;
+  }
+
+  get counts(): readonly JobCounts[] {
+    return [...this.#jobs.values()];
+  }
+
+  /** A round runs all jobs at once. No call is in flight when this resolves. */
+  async run(rounds: number): Promise<void> {
+    for (const end = this.#rounds + rounds; this.#rounds < end; this.#rounds += 1)
+      await Promise.all(Array.from(this.#jobs, ([job, counts]) => this.#runJob(job, counts)));
+  }
+
+  async #runJob({ run }: Job, counts: JobCounts): Promise<void> {
     try {
-      await run(round);
+      await run(this.#rounds);
       counts.succeeded += 1;
     } catch (error) {
       counts.failed += 1;
       counts.lastError = String(error);
     }
-    await pause(Math.max(0, next - performance.now()));
   }
-  return counts;
 }
 
 /** Makes `count` calls at once. Their numbers continue from round to round, and wrap at `keys`. */

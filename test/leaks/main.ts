@@ -1,104 +1,97 @@
-// `npm run leaks`: checks that the memory of real nodes levels off under load with constant data.
+// `npm run leaks`: checks that real nodes retain no memory for the work that they have done.
 
 import { parseArgs } from 'node:util';
-import { readOwnBytes } from '../../bench/harness/process-usage.ts';
-import { median } from '../../bench/modes/compare/figures.ts';
-import { samplesIn, sumOf } from '../harness/metric-samples.ts';
+import { must } from '../../src/lib/kernel/assert.ts';
 import { pause } from '../harness/until.ts';
 import { orUsageError, readNumber, UsageError } from '../harness/usage-error.ts';
 import { keyspaceJobs } from './keyspace-jobs.ts';
-import { repeat } from './load.ts';
+import { Load } from './load.ts';
 import { nativeJobs } from './native-jobs.ts';
+import { type Retained, readRetained } from './retained.ts';
 import { SecureCluster } from './secure-cluster.ts';
 
-const HELP = `Runs native and keyspace load with constant data on three nodes, with TLS, watches and clients that
-reconnect. Fails if the resident memory of a node still grows in the last third of the run. Needs Linux,
-and a quiet machine: when a node has to wait for the cores, its memory peaks, and glibc keeps that memory.
+const HELP = `Runs rounds of native and keyspace load with constant data on three nodes, with TLS, watches and clients
+that reconnect. Takes heap snapshots after a warm-up and after each of two periods, and fails if the objects
+or the buffers of a node grow in both periods.
 
-  npm run leaks -- [--minutes N]    default 60; the logs fill in 20 minutes, but the block cache takes longer
+  npm run leaks -- [--rounds N]    the rounds of a period; default 30, and more find smaller leaks
 
-Exit codes: 0 the memory has levelled off, 1 it grows or the load has failed, 2 usage error.
+Exit codes: 0 no node leaks, 1 one does or the load has failed, 2 usage error.
 `;
 
-const MIB = 2 ** 20;
-const PERIODS = 12;
-const SAMPLE_MS = 5_000;
-/** Between the medians of two sixths of the run, a third of the run apart. */
-const GROWTH_MIB_MAX = 10;
+const KIB = 1024;
+/** By then, every key is written and the caches are full. */
+const WARM_UP_ROUNDS = 30;
+/** What a node keeps for a limited time is gone by then. An unused feed lasts for up to 20 s. */
+const IDLE_MS = 22_000;
+/** In a period of any length, because logs and caches vary within the same bounds. */
+const GROWTH_KIB_MAX = { objects: 48, buffers: 512 };
+const KINDS = ['objects', 'buffers'] as const;
 const FAILED_SHARE_MAX = 0.01;
-const GAUGES = {
-  heap: 'nodejs_heap_size_used_bytes',
-  buffers: 'nodejs_external_memory_bytes',
-  logs: 'matrixkv_raft_log_bytes',
-  data: 'matrixkv_store_data_bytes',
-};
+const SAMPLED = 'Every node has each sample';
 
-/** In MiB. `resident` excludes mapped files, which the kernel reclaims. */
-type Usage = Readonly<Record<string, number>>;
+/** The snapshots of one node. */
+type Samples = readonly [Retained, Retained, Retained];
 
-async function readUsage(cluster: SecureCluster, node: number): Promise<Usage> {
-  const samples = samplesIn(await cluster.fetch(node, '/metrics'));
-  const gauges = Object.entries(GAUGES).map(([key, name]) => [key, sumOf(samples, name) / MIB]);
-  const resident = (await readOwnBytes(cluster.pids[node] ?? 0)) / MIB;
-  return { resident, ...Object.fromEntries(gauges) };
+/** A leak grows in both periods, unlike a cache that follows a new leader. */
+function hasLeak(node: string, [first, second, third]: Samples): boolean {
+  const leaking = KINDS.filter((kind) => {
+    const growths = [second[kind] - first[kind], third[kind] - second[kind]].map(toKib);
+    const max = GROWTH_KIB_MAX[kind];
+    const text = `${toKib(first[kind])} KiB of ${kind} grow by ${growths.join(' and ')} KiB`;
+    console.log(`${node}: ${text} (one of them may exceed ${max})`);
+    return growths.every((growth) => growth > max);
+  });
+  if (leaking.length > 0) console.log(`${node} leaks. Most growth: ${mostGrown(first, third)}`);
+  return leaking.length > 0;
 }
 
-/** Returns the samples of all nodes, and prints their medians after each period. */
-async function watchUsage(cluster: SecureCluster, minutes: number): Promise<Usage[][]> {
-  const columns = ['resident', ...Object.keys(GAUGES)];
-  const printRow = (cells: readonly string[]) =>
-    console.log(cells.map((cell) => cell.padStart(14)).join(''));
-  printRow(['minute', ...columns]);
-  const samplesPerPeriod = (minutes * 60_000) / PERIODS / SAMPLE_MS;
-  const byNode = cluster.urls.map((): Usage[] => []);
-  for (let period = 1; period <= PERIODS; period += 1) {
-    for (let sample = 0; sample < samplesPerPeriod; sample += 1) {
-      await Promise.all([
-        pause(SAMPLE_MS),
-        ...byNode.map(async (usages, node) => usages.push(await readUsage(cluster, node))),
-      ]);
-    }
-    const recent = byNode.map((usages) => usages.slice(-samplesPerPeriod));
-    const cells = columns.map((key) => recent.map((usages) => medianOf(usages, key)).join(' '));
-    printRow([((minutes * period) / PERIODS).toFixed(1), ...cells]);
-  }
-  return byNode;
+function mostGrown(before: Retained, after: Retained): string {
+  return Array.from(after.classes)
+    .map(([name, bytes]) => ({ name, kib: toKib(bytes - (before.classes.get(name) ?? 0)) }))
+    .sort((a, b) => b.kib - a.kib)
+    .slice(0, 10)
+    .map(({ name, kib }) => `${name} ${kib} KiB`)
+    .join(', ');
 }
 
-function medianOf(usages: readonly Usage[], key: string): number {
-  return Math.round(median(usages.map((usage) => usage[key] ?? Number.NaN)));
-}
-
-function growthOf(usages: readonly Usage[]): number {
-  const sixth = usages.length / 6;
-  const before = medianOf(usages.slice(3 * sixth, 4 * sixth), 'resident');
-  return medianOf(usages.slice(5 * sixth), 'resident') - before;
+function toKib(bytes: number): number {
+  return Math.round(bytes / KIB);
 }
 
 async function main(): Promise<void> {
   const { values } = orUsageError(() =>
     parseArgs({
       options: {
-        minutes: { type: 'string', default: '60' },
+        rounds: { type: 'string', default: '30' },
         help: { type: 'boolean', short: 'h' },
       },
     }),
   );
   if (values.help === true) return console.log(HELP);
-  const minutes = readNumber('minutes', values.minutes, { min: 1, max: 1_200 });
+  const rounds = readNumber('rounds', values.rounds, { min: 30, max: 100_000 });
   await using cleanup = new AsyncDisposableStack();
   const cluster = await SecureCluster.start(cleanup);
-  const jobs = [...(await nativeJobs(cluster, cleanup)), ...keyspaceJobs(cluster, cleanup)];
-  const stop = new AbortController();
-  const running = Promise.all(jobs.map((job) => repeat(job, stop.signal)));
-  console.log('Medians of each node, in MiB');
-  const usages = await watchUsage(cluster, minutes).finally(() => stop.abort());
-  const counts = await running;
-  console.table(counts);
-  const growths = usages.map(growthOf);
-  console.log(`Growth in the last third: ${growths.join(', ')} MiB (at most ${GROWTH_MIB_MAX})`);
-  const hasRun = counts.every(({ succeeded, failed }) => failed < succeeded * FAILED_SHARE_MAX);
-  if (!hasRun || !growths.every((growth) => growth <= GROWTH_MIB_MAX)) process.exitCode = 1;
+  const load = new Load([
+    ...(await nativeJobs(cluster, cleanup)),
+    ...keyspaceJobs(cluster, cleanup),
+  ]);
+  const sampleAfter = async (count: number): Promise<readonly Retained[]> => {
+    await load.run(count);
+    await pause(IDLE_MS);
+    console.log(`Taking heap snapshots after ${load.rounds} rounds`);
+    return await Promise.all(cluster.probes.map(readRetained));
+  };
+  const first = await sampleAfter(WARM_UP_ROUNDS);
+  const [second, third] = [await sampleAfter(rounds), await sampleAfter(rounds)];
+  console.table(load.counts);
+  const leaks = first.map((one, node) =>
+    hasLeak(`node${node}`, [one, must(second[node], SAMPLED), must(third[node], SAMPLED)]),
+  );
+  const hasRun = load.counts.every(
+    ({ succeeded, failed }) => failed < succeeded * FAILED_SHARE_MAX,
+  );
+  if (!hasRun || leaks.includes(true)) process.exitCode = 1;
 }
 
 try {

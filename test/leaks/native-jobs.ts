@@ -6,9 +6,11 @@ import { type Client, connect } from '../../src/client/connect.ts';
 import { type Job, overKeys } from './load.ts';
 import { CALL_MS, type SecureCluster } from './secure-cluster.ts';
 
-const SMALL = { count: 30, keys: 3_000 };
+const SMALL = { count: 30, keys: 600 };
 /** These values go to blob files. */
-const LARGE = { count: 4, keys: 1_000 };
+const LARGE = { count: 4, keys: 100 };
+/** So that transactions cross shards. */
+const SHARD_STARTS = ['small/', 'visitor/'];
 
 export async function nativeJobs(
   cluster: SecureCluster,
@@ -17,11 +19,10 @@ export async function nativeJobs(
   const dial = (): Promise<Client> =>
     connect({ endpoints: cluster.urls, tls: cluster.tls, timeoutMs: CALL_MS });
   const kv = cleanup.adopt(await dial(), (client) => client.close());
-  const events = kv.watch({ prefix: 'small/' }).batches()[Symbol.asyncIterator]();
+  for (const key of SHARD_STARTS) await cluster.fetch(0, '/v1/shards/split', { key });
   return [
     {
       name: 'native puts and gets',
-      everyMs: 200,
       run: overKeys(SMALL, async (number) => {
         await kv.put(`small/${number}`, randomBytes(128));
         await kv.get(`small/${number}`);
@@ -29,12 +30,10 @@ export async function nativeJobs(
     },
     {
       name: 'native large puts',
-      everyMs: 200,
-      run: overKeys(LARGE, (number) => kv.put(`large/${number}`, randomBytes(8_192))),
+      run: overKeys(LARGE, (number) => kv.put(`large/${number}`, randomBytes(2_500))),
     },
     {
       name: 'native transactions and TTLs',
-      everyMs: 500,
       run: (round) =>
         kv.transaction(async (transaction) => {
           await Array.fromAsync(transaction.scan({ prefix: 'a/' }));
@@ -42,11 +41,19 @@ export async function nativeJobs(
           transaction.put(`z/${round}`, 'z', { ttlMs: 2_000 });
         }),
     },
-    { name: 'native watch', everyMs: 0, run: () => events.next() },
-    { name: 'native connections', everyMs: 500, run: async (round) => visit(await dial(), round) },
+    {
+      name: 'native watch',
+      run: async () => {
+        // A watch that stayed open would keep the feeds, which take hundreds of rounds to fill.
+        await using watch = kv.watch({ prefix: 'small/', signal: AbortSignal.timeout(CALL_MS) });
+        await watch.ready;
+        await kv.put('small/watched', 'changed');
+        await watch[Symbol.asyncIterator]().next();
+      },
+    },
+    { name: 'native connections', run: async (round) => visit(await dial(), round) },
     {
       name: 'HTTP connections',
-      everyMs: 500,
       run: async (round) => {
         await cluster.fetch(round, '/v1/kv?prefix=small/&limit=100');
         const watch = await cluster.open(round, '/v1/watch?prefix=small/');

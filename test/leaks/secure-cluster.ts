@@ -16,15 +16,28 @@ import { eventually } from '../harness/until.ts';
 
 export const CALL_MS = 30_000;
 
+const PROBE = import.meta.resolve('./memory-probe.ts');
+const FLAGS = [
+  '--auth',
+  '--create-default-keyspace',
+  // The number of shards must not depend on the speed of the machine.
+  '--split-load=0',
+  '--merge-after=0s',
+  // The Raft logs and the cache of the keyspace fill within the warm-up.
+  '--log-entries-max=10',
+  '--index-memory=2MiB',
+];
+
 export class SecureCluster {
   readonly urls: readonly string[];
-  readonly pids: readonly number[];
+  /** The sockets of `memory-probe.ts`. */
+  readonly probes: readonly string[];
   /** The administrator's certificate. */
   readonly tls: TestCredentials;
 
-  private constructor(fields: Pick<SecureCluster, 'urls' | 'pids' | 'tls'>) {
+  private constructor(fields: Pick<SecureCluster, 'urls' | 'probes' | 'tls'>) {
     this.urls = fields.urls;
-    this.pids = fields.pids;
+    this.probes = fields.probes;
     this.tls = fields.tls;
   }
 
@@ -32,16 +45,15 @@ export class SecureCluster {
     const directory = cleanup.adopt(await makeDirectory(), removeDirectory);
     const authority = await TestAuthority.create();
     await writeTlsDirectory(directory, await authority.issue('matrixkv://process-test/node'));
-    const flags = ['--tls-dir', directory, '--auth', '--create-default-keyspace'];
-    // Small shards, so that batches and reads cross them.
-    flags.push('--shard-capacity', '4MiB');
-    const start = { outputFile: join(directory, 'nodes.log') };
+    const flags = [...FLAGS, `--tls-dir=${directory}`];
+    const environment = { NODE_OPTIONS: `--import=${PROBE}`, MEMORY_PROBE_DIRECTORY: directory };
+    const start = { environment, outputFile: join(directory, 'nodes.log') };
     const nodes = await PlainNodes.prepare({ nodes: 3, flags, start });
     cleanup.defer(() => nodes.close());
     const started = await Promise.all(nodes.urls().map((_, index) => nodes.start(index)));
     const cluster = new SecureCluster({
       urls: nodes.urls().map((url) => url.replace('http:', 'https:')),
-      pids: started.map(({ pid }) => pid),
+      probes: started.map(({ pid }) => join(directory, `${pid}.sock`)),
       tls: await authority.issue('matrixkv://process-test/admin'),
     });
     for (const node of cluster.urls.keys()) {
