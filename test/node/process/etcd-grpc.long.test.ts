@@ -314,7 +314,11 @@ function reader(port: number, files: object = {}) {
     const call = { ':method': 'POST', ':path': pathOf(range), 'content-type': 'application/grpc' };
     const stream = session.request({ ...call, ':authority': host, ...headers });
     stream.end(framed(range.request.encode({ key: utf8('who') })));
-    const [[head], body] = await Promise.all([once(stream, 'response'), stream.toArray()]);
+    const ended = Promise.all([once(stream, 'response'), stream.toArray()]);
+    await ended.catch(() => {});
+    // A rejection leads to GOAWAY. Like gRPC, this repeats a call that the connection has refused.
+    if (stream.rstCode === constants.NGHTTP2_REFUSED_STREAM) return overGrpc(host, headers);
+    const [[head], body] = await ended;
     if (head['grpc-status'] !== undefined) return Number(head['grpc-status']);
     const { kvs } = range.response.decode(Buffer.concat(body).subarray(5));
     return Buffer.from(kvs[0]?.value ?? []).toString();
