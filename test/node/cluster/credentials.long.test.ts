@@ -145,7 +145,7 @@ test('a certificate that does not identify a client of the cluster is rejected',
     [await authority.issue('matrixkv://demo/user'), /is for matrixkv:\/\/demo\/user, but/],
     [await authority.issue(ALICE, { uris }), /alice and matrixkv:\/\/demo\/admin, but/],
     [
-      await authority.issue(ALICE, { notAfter: Date.now() - 1000 }),
+      await authority.issue(ALICE, { notAfter: node.clock.wallNow() - 1000 }),
       /certificate expired at .*mkv certs admin --force/,
     ],
     [await other.issue('matrixkv://demo/admin'), /"CN=other", which is not a trusted authority/],
