@@ -21,7 +21,7 @@ Exit codes: 0 no node leaks, 1 one does or the load has failed, 2 usage error.
 
 const KIB = 1024;
 /** By then, every key is written and the caches are full. */
-const WARM_UP_ROUNDS = 30;
+const WARM_UP_ROUNDS = 100;
 /** What a node keeps for a limited time is gone by then. An unused feed lasts for up to 20 s. */
 const IDLE_MS = 22_000;
 /** In a period of any length, because logs and caches vary within the same bounds. */
