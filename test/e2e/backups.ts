@@ -90,6 +90,17 @@ export function untilReason(
   );
 }
 
+/** Returns a time after this call that the backup covers. */
+export async function savedMoment(backup: string): Promise<string> {
+  const now = Date.now();
+  const { restorable } = await untilStatus(
+    NAMESPACE,
+    `backups/${backup}`,
+    (status) => Date.parse(status.restorable?.until ?? '') > now,
+  );
+  return must(restorable?.until, 'The backup covers a period');
+}
+
 export async function untilVerified(namespace: string, backup: string): Promise<void> {
   await untilStatus(
     namespace,

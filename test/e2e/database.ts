@@ -32,6 +32,7 @@ const POLL_MS = 500;
 /** The timeout for an existing cluster, which should already be healthy. */
 const LOOK_MS = 180_000;
 const MAKE_MS = 180_000;
+const REPAIR_MS = 240_000;
 
 const nodes = new NodeApi({ namespace: NAMESPACE, cluster: NAME });
 
@@ -317,6 +318,17 @@ export async function missingReplicas(storesWanted: number): Promise<string> {
     return `stores: ${stores.map(({ name, id, state }) => `${name} (${id}) ${state}`).join(', ')}`;
   }
   return await thinShards(up);
+}
+
+/** Resolves with the milliseconds until a new store has replaced the lost one in all shards. */
+export function untilReplaced(lost: Store, storesWanted: number): Promise<number> {
+  return untilTrue(`a new store replaces store ${lost.id}`, {
+    withinMs: REPAIR_MS,
+    problem: async () =>
+      (await readStores()).some(({ id }) => id === lost.id)
+        ? 'it is still there'
+        : await missingReplicas(storesWanted),
+  });
 }
 
 export async function thinShards(up: readonly Store[]): Promise<string> {

@@ -192,6 +192,18 @@ export class HostedControlPlane {
   }
 }
 
+/** Creates a namespace, to which a controller must give a ServiceAccount. */
+export async function untilControllersWork(
+  plane: Pick<HostedControlPlane, 'kubectl'>,
+  namespace: string,
+): Promise<void> {
+  await plane.kubectl('create', 'namespace', namespace);
+  await untilTrue(`${namespace} has a ServiceAccount`, {
+    withinMs: WAIT_MS,
+    problem: () => plane.kubectl('get', 'sa', 'default', '-n', namespace).then(() => ''),
+  });
+}
+
 function serverOf(keyspace: string): string {
   return `https://${keyspace}:6443`;
 }

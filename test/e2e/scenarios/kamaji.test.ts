@@ -14,7 +14,7 @@ import {
   createBackupVolume,
   createSecrets,
   restoreKeyspace,
-  untilStatus,
+  savedMoment,
   VOLUME,
 } from '../backups.ts';
 import {
@@ -22,13 +22,13 @@ import {
   createDatabase,
   deleteDatabase,
   destroyWithVolume,
-  missingReplicas,
   mkv,
   NAME,
   NAMESPACE,
-  readStores,
+  untilReplaced,
   untilTrue,
 } from '../database.ts';
+import { untilControllersWork } from '../hosted-control-plane.ts';
 import {
   finishMigrationJob,
   installKamajiCrds,
@@ -63,14 +63,14 @@ test(
 
       await startBackup(red);
       const [saved, neighbors] = [await red.readConfigMaps(), await blue.readConfigMaps()];
-      const at = await savedMoment(red);
+      const at = await savedMoment(red.name);
       await red.kubectl('delete', 'configmaps', '--all');
       await red.kubectl('create', 'configmap', 'later');
       await red.scale(0);
       await restoreKeyspace('first', { keyspace: red.name, source: VOLUME, at });
       await red.scale(1);
       assert.deepEqual(await red.readConfigMaps(), saved);
-      await untilControllersWork(red);
+      await untilControllersWork(red, 'restored');
 
       await deleteAndBringBack(red, at);
       assert.deepEqual(await red.readConfigMaps(), saved);
@@ -99,7 +99,8 @@ async function createControlPlanes(tenants: readonly [Tenant, Tenant]): Promise<
     });
     await tenant.untilReady();
     await tenant.fetchKubeconfig();
-    await untilControllersWork(tenant);
+    await tenant.readConfigMaps();
+    await untilControllersWork(tenant, 'created');
   }
 }
 
@@ -145,7 +146,10 @@ async function loseVolumeDuringWrites(
     return { tenant, acknowledged };
   });
   try {
-    context.diagnostic(`the volume's replicas are back after ${seconds(await loseVolume())}`);
+    const lost = await busiestStore();
+    await destroyWithVolume(lost.name);
+    const tookMs = await untilReplaced(lost, DATA_PODS);
+    context.diagnostic(`the volume's replicas are back after ${seconds(tookMs)}`);
   } finally {
     repaired.abort();
   }
@@ -157,34 +161,10 @@ async function loseVolumeDuringWrites(
   }
 }
 
-/** Resolves with the milliseconds until a new store has replaced the lost one in all shards. */
-async function loseVolume(): Promise<number> {
-  const lost = await busiestStore();
-  await destroyWithVolume(lost.name);
-  return await untilTrue('all replicas are replaced', {
-    withinMs: WAIT_MS,
-    problem: async () =>
-      (await readStores()).some(({ id }) => id === lost.id)
-        ? `store ${lost.id} is still there`
-        : await missingReplicas(DATA_PODS),
-  });
-}
-
 async function startBackup({ name }: Tenant): Promise<void> {
   await createSecrets(NAMESPACE);
   await createBackupVolume();
   await applyExample('continuous', NAMESPACE, { keyspace: name, destination: VOLUME }, name);
-}
-
-/** Returns a time after this call that the backup covers. */
-async function savedMoment({ name }: Tenant): Promise<string> {
-  const now = Date.now();
-  const { restorable } = await untilStatus(
-    NAMESPACE,
-    `backups/${name}`,
-    (status) => Date.parse(status.restorable?.until ?? '') > now,
-  );
-  return must(restorable?.until, 'The backup covers a period');
 }
 
 /** The old kubeconfig and the token of a service account work again. */
@@ -225,7 +205,7 @@ async function migrate(tenant: Tenant, target: string): Promise<void> {
     withinMs: WAIT_MS,
     problem: () => tenant.kubectl('get', 'validatingwebhookconfigurations', '-o=name'),
   });
-  await untilControllersWork(tenant);
+  await untilControllersWork(tenant, 'migrated');
 }
 
 async function deleteControlPlane({ name }: Tenant): Promise<void> {
@@ -258,17 +238,6 @@ async function untilObjectsAreGone(name: string): Promise<void> {
   await untilTrue(`the objects of ${name} are gone`, {
     withinMs: WAIT_MS,
     problem: () => kubectl('get', 'pods,secrets,services', ...IN_TENANTS, selector, '-o=name'),
-  });
-}
-
-/** A controller gives each new namespace a ServiceAccount. */
-async function untilControllersWork(tenant: Tenant): Promise<void> {
-  await tenant.readConfigMaps();
-  const namespace = `probe-${Date.now()}`;
-  await tenant.kubectl('create', 'namespace', namespace);
-  await untilTrue(`the controllers of ${tenant.name} work`, {
-    withinMs: WAIT_MS,
-    problem: () => tenant.kubectl('get', 'sa', 'default', '-n', namespace).then(() => ''),
   });
 }
 

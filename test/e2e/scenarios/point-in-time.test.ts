@@ -4,16 +4,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { utf8 } from '../../../src/lib/kernel/bytes.ts';
-import { BUCKET, type Seaweed } from '../../cli/backup/seaweed.ts';
+import type { Seaweed } from '../../cli/backup/seaweed.ts';
 import { countEtcdKeys } from '../../harness/outside-clients.ts';
 import {
   applyExample,
   createBackupVolume,
   createSecrets,
   locationOf,
-  PREFIX,
   restoreKeyspace,
   SKIP_WITHOUT_S3,
+  savedMoment,
   startS3,
   untilReason,
   untilStatus,
@@ -29,7 +29,7 @@ import {
   NAMESPACE,
   untilTrue,
 } from '../database.ts';
-import { HostedControlPlane } from '../hosted-control-plane.ts';
+import { HostedControlPlane, untilControllersWork } from '../hosted-control-plane.ts';
 import { applyKeyspace, untilKeyspaceReady } from '../keyspaces.ts';
 import { apply, kubectl, podsOf, readSecret, readText } from '../kubernetes.ts';
 import { seconds, withEvidence } from '../load.ts';
@@ -65,7 +65,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
     await untilCompactorHasRun();
     await fillShop(tenant);
     const objects = await readShop(tenant);
-    const spec = { source: locationOf(s3), at: await savedMoment() };
+    const spec = { source: locationOf(s3), at: await savedMoment('tenant') };
     await tenant.kubectl('delete', 'namespace', 'shop', '--timeout=120s');
     assert.deepEqual(await readShop(tenant), []);
 
@@ -77,7 +77,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
       objects.filter((line) => !/^(ReplicaSet|Pod) /.test(line)),
     );
     context.diagnostic(`the objects are back after ${seconds(performance.now() - start)}`);
-    await untilControllersWork(tenant);
+    await untilControllersWork(tenant, 'later');
 
     // A GitOps tool may delete the resource and create it again.
     await kubectl('delete', 'mkvrestore', 'first', '-n', NAMESPACE);
@@ -87,7 +87,7 @@ test('one resource brings a deleted namespace back, and the neighbor sees no err
     await tenant.stopControllers();
     assert.equal(await restoreKeyspace('second', spec), 'Restored');
     await tenant.startControllers();
-    await untilControllersWork(tenant);
+    await untilControllersWork(tenant, 'later');
     await untilShopHas(tenant, objects);
 
     assert.deepEqual(await readSecret('tenant-etcd', NAMESPACE), secret);
@@ -170,28 +170,6 @@ async function untilCompactorHasRun(): Promise<void> {
   });
 }
 
-/** Returns the current time, once the location covers it. */
-async function savedMoment(): Promise<string> {
-  const follower = ['exec', 'deployment/tenant-backup', '-n', NAMESPACE, '--'];
-  const restore = ['mkv', 'restore', `s3://${BUCKET}/${PREFIX}`, '--key-file=/mnt/encryption/key'];
-  const at = new Date().toISOString();
-  await untilTrue(`the backup covers ${at}`, {
-    withinMs: WAIT_MS,
-    problem: async () => {
-      await kubectl(
-        ...follower,
-        ...restore,
-        '--keyspace=tenant',
-        '--replace',
-        `--at=${at}`,
-        '--dry-run',
-      );
-      return '';
-    },
-  });
-  return at;
-}
-
 async function fillShop(tenant: HostedControlPlane): Promise<void> {
   await tenant.kubectl('create', 'namespace', 'shop');
   const create = (...args: string[]): Promise<string> =>
@@ -224,17 +202,4 @@ function untilShopHas(tenant: HostedControlPlane, objects: readonly string[]): P
       return objects.filter((line) => !found.includes(line)).join();
     },
   });
-}
-
-/** A controller gives each new namespace a ServiceAccount. */
-async function untilControllersWork(tenant: HostedControlPlane): Promise<void> {
-  await tenant.kubectl('create', 'namespace', 'later');
-  await tenant.kubectl(
-    'wait',
-    '--for=create',
-    'serviceaccount/default',
-    '-n',
-    'later',
-    '--timeout=120s',
-  );
 }
