@@ -12,8 +12,8 @@ import { until } from '../harness/until.ts';
 import { hasKubernetesSd, listTargets } from './pod-discovery.ts';
 
 export const RULE_FILE = join(CHART, 'files/alerts.yaml');
-/** Also the timeout of a scrape, so it leaves room for a busy machine. */
-export const SCRAPE_INTERVAL = '3s';
+/** Also the timeout of a scrape. One that expires resets its connection, which ends a forward. */
+export const SCRAPE_INTERVAL = '10s';
 const PROXY_MS = 30_000;
 
 export interface Scraping {
