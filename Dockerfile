@@ -1,4 +1,4 @@
-# One image for the database node and the operator: docker build -t localhost/matrixkv:0.2.0 .
+# One image for the database node and the operator: docker build -t localhost/matrixkv:0.3.0 .
 # It does not require BuildKit. Where images cannot be pulled, `npm run image` creates its own base
 # images and builds this file on them.
 

@@ -12,7 +12,7 @@
 # protect a cluster. The file also works with `docker-compose` 1.29.
 
 x-node: &node
-  image: ${MATRIXKV_IMAGE:-matrixkv/matrixkv:0.2.0}
+  image: ${MATRIXKV_IMAGE:-matrixkv/matrixkv:0.3.0}
   build: ../..
   restart: unless-stopped
   stop_grace_period: 30s

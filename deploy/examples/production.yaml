@@ -9,7 +9,7 @@ metadata:
   namespace: orders
 spec:
   # The image tag. Set a newer one to start a rolling upgrade.
-  version: 0.2.0
+  version: 0.3.0
 
   # image:
   #   repository: registry.example.com/matrixkv

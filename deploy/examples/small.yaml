@@ -10,7 +10,7 @@ kind: MatrixKVCluster
 metadata:
   name: demo
 spec:
-  version: 0.2.0
+  version: 0.3.0
   prophet:
     storage: {size: 256Mi}
     resources:

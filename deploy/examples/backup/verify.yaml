@@ -11,7 +11,7 @@ spec:
       securityContext: {runAsNonRoot: true, runAsUser: 10001, runAsGroup: 10001, fsGroup: 10001, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: mkv
-          image: matrixkv/matrixkv:0.2.0
+          image: matrixkv/matrixkv:0.3.0
           command: [mkv, backup, verify, /backups/demo, --key-file, /key/key]
           securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts: [{name: backups, mountPath: /backups}, {name: key, mountPath: /key}]

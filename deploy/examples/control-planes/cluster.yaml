@@ -3,7 +3,7 @@ apiVersion: matrixkv.io/v1alpha1
 kind: MatrixKVCluster
 metadata: {name: demo}
 spec:
-  version: 0.2.0
+  version: 0.3.0
   prophet:
     storage: {size: 256Mi}
     resources:

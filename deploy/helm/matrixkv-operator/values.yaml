@@ -5,7 +5,7 @@
 image:
   # Also the default for clusters without spec.image.repository. Their tag is their spec.version.
   repository: matrixkv/matrixkv
-  # Defaults to the chart's appVersion. To pin the operator's image, append a digest: 0.2.0@sha256:...
+  # Defaults to the chart's appVersion. To pin the operator's image, append a digest: 0.3.0@sha256:...
   tag: ""
   pullPolicy: IfNotPresent
   # For the operator and `helm test`, such as [{name: my-registry}]. Clusters use spec.image.pullSecrets.

@@ -8,10 +8,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   minAvailable: 1
   # A pod that cannot start must not block a Node drain.
@@ -30,10 +30,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -43,10 +43,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters]
@@ -126,10 +126,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -150,10 +150,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [matrixkv.io]
@@ -168,10 +168,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -187,10 +187,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: matrixkv-operator.matrixkv-system}
 subjects:
   - kind: ServiceAccount
@@ -205,10 +205,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: matrixkv-operator.matrixkv-system.nodes}
 subjects:
   - kind: ServiceAccount
@@ -225,10 +225,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -247,10 +247,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator-lease}
 subjects:
   - kind: ServiceAccount
@@ -266,10 +266,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   replicas: 2
   selector:
@@ -283,8 +283,8 @@ spec:
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: matrixkv-operator
         app.kubernetes.io/part-of: matrixkv
-        app.kubernetes.io/version: 0.2.0
-        helm.sh/chart: matrixkv-operator-0.2.0
+        app.kubernetes.io/version: 0.3.0
+        helm.sh/chart: matrixkv-operator-0.3.0
         matrixkv.io/operator: "true"
       annotations:
         kubectl.kubernetes.io/default-container: operator
@@ -300,7 +300,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
-          image: "matrixkv/matrixkv:0.2.0"
+          image: "matrixkv/matrixkv:0.3.0"
           imagePullPolicy: IfNotPresent
           command: [node, /app/dist/operator/main.js]
           env:
@@ -366,10 +366,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -405,10 +405,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   # Fail would block every namespace while the API server cannot resolve the CRD, which lasts up to 30 s
   # after an installation or a restart. The policy for PVCs keeps the data during that time.
@@ -436,10 +436,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   # The API server applies objectSelector before it resolves parameters, so other PVCs never fail.
   failurePolicy: Fail
@@ -484,10 +484,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -511,10 +511,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   policyName: matrixkv-operator.matrixkv-system.deletion-protection
   validationActions: [Deny]
@@ -527,10 +527,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   policyName: matrixkv-operator.matrixkv-system.namespace-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -544,10 +544,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   policyName: matrixkv-operator.matrixkv-system.volume-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -561,10 +561,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   policyName: matrixkv-operator.matrixkv-system.crd-protection
   validationActions: [Deny]
@@ -578,10 +578,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -596,10 +596,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -631,10 +631,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -674,14 +674,14 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: check
-      image: "matrixkv/matrixkv:0.2.0"
+      image: "matrixkv/matrixkv:0.3.0"
       imagePullPolicy: IfNotPresent
       command: [node, /app/dist/operator/install-check.js]
       args:
         - --namespace=matrixkv-system
         - --cluster=test-matrixkv-operator
         - --timeout=4m
-        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.2.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"image":{"pullPolicy":"IfNotPresent","pullSecrets":[]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.2.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"replication":1,"version":"0.2.0"}'
+        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.3.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"image":{"pullPolicy":"IfNotPresent","pullSecrets":[]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{},"containers":[{"image":"matrixkv/matrixkv:0.3.0","name":"node"}],"nodeSelector":{},"tolerations":[]}}},"replication":1,"version":"0.3.0"}'
       resources:
         requests: {cpu: 50m, memory: 64Mi}
       securityContext:

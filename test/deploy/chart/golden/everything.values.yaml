@@ -1,7 +1,7 @@
 # Sets the values that the other two files leave at their defaults.
 image:
   repository: registry.example.com/matrixkv
-  tag: 0.2.0-rc.1
+  tag: 0.3.0-rc.1
   pullPolicy: Always
   pullSecrets: [{name: registry}]
 crds: {install: false}

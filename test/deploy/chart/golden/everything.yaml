@@ -8,10 +8,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   podSelector:
     matchLabels:
@@ -34,10 +34,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     example.com/role: keeper
 ---
@@ -49,10 +49,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters]
@@ -119,10 +119,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [""]
     resources: [nodes]
@@ -143,10 +143,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
   - apiGroups: [matrixkv.io]
@@ -161,10 +161,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -180,10 +180,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kv.matrixkv-system}
 subjects:
   - kind: ServiceAccount
@@ -198,10 +198,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: kv.matrixkv-system.nodes}
 subjects:
   - kind: ServiceAccount
@@ -218,10 +218,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -240,10 +240,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: kv-lease}
 subjects:
   - kind: ServiceAccount
@@ -259,10 +259,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   replicas: 1
   selector:
@@ -276,8 +276,8 @@ spec:
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: matrixkv-operator
         app.kubernetes.io/part-of: matrixkv
-        app.kubernetes.io/version: 0.2.0
-        helm.sh/chart: matrixkv-operator-0.2.0
+        app.kubernetes.io/version: 0.3.0
+        helm.sh/chart: matrixkv-operator-0.3.0
         matrixkv.io/operator: "true"
         team: storage
       annotations:
@@ -298,7 +298,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
-          image: "registry.example.com/matrixkv:0.2.0-rc.1"
+          image: "registry.example.com/matrixkv:0.3.0-rc.1"
           imagePullPolicy: Always
           command: [node, /app/dist/operator/main.js]
           env:
@@ -378,10 +378,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -417,10 +417,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   # Fail would block every namespace while the API server cannot resolve the CRD, which lasts up to 30 s
   # after an installation or a restart. The policy for PVCs keeps the data during that time.
@@ -448,10 +448,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   # The API server applies objectSelector before it resolves parameters, so other PVCs never fail.
   failurePolicy: Fail
@@ -496,10 +496,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -523,10 +523,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   policyName: kv.matrixkv-system.deletion-protection
   validationActions: [Deny]
@@ -539,10 +539,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   policyName: kv.matrixkv-system.namespace-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -556,10 +556,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   policyName: kv.matrixkv-system.volume-protection
   paramRef: {selector: {}, parameterNotFoundAction: Allow}
@@ -573,10 +573,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   policyName: kv.matrixkv-system.crd-protection
   validationActions: [Deny]
@@ -590,10 +590,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -608,10 +608,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -634,10 +634,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -680,14 +680,14 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: check
-      image: "registry.example.com/matrixkv:0.2.0-rc.1"
+      image: "registry.example.com/matrixkv:0.3.0-rc.1"
       imagePullPolicy: Always
       command: [node, /app/dist/operator/install-check.js]
       args:
         - --namespace=matrixkv-system
         - --cluster=test-kv
         - --timeout=90s
-        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.2.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"image":{"pullPolicy":"Always","pullSecrets":[{"name":"registry"}]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.2.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"replication":1,"tls":{"mode":"Disabled"},"version":"0.2.0-rc.1"}'
+        - '--make={"data":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.3.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"image":{"pullPolicy":"Always","pullSecrets":[{"name":"registry"}]},"persistentVolumeClaimRetentionPolicy":{"whenDeleted":"Delete"},"prophet":{"config":{"ballast":0,"disk-crowded-percent":97,"disk-exhausted-percent":99,"disk-full-percent":98},"replicas":1,"resources":{"requests":{"cpu":"50m","memory":"160Mi"}},"storage":{"size":"256Mi"},"template":{"metadata":{"labels":{"matrixkv.io/unmonitored":"true"}},"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"pool","operator":"In","values":["system"]}]}]}}},"containers":[{"image":"registry.example.com/matrixkv:0.3.0-rc.1","name":"node"}],"nodeSelector":{"kubernetes.io/os":"linux"},"tolerations":[{"key":"system","operator":"Exists"}]}}},"replication":1,"tls":{"mode":"Disabled"},"version":"0.3.0-rc.1"}'
       resources:
         requests: {cpu: 50m, memory: 64Mi}
       securityContext:

@@ -8,10 +8,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   minAvailable: 1
   # A pod that cannot start must not block a Node drain.
@@ -30,10 +30,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 ---
 # Source: matrixkv-operator/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -44,10 +44,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters]
@@ -128,10 +128,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [matrixkv.io]
     resources: [matrixkvclusters]
@@ -213,10 +213,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -235,10 +235,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator.matrixkv-system}
 subjects:
   - kind: ServiceAccount
@@ -254,10 +254,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator.matrixkv-system}
 subjects:
   - kind: ServiceAccount
@@ -273,10 +273,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: matrixkv-operator-lease}
 subjects:
   - kind: ServiceAccount
@@ -292,10 +292,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
 spec:
   replicas: 2
   selector:
@@ -309,8 +309,8 @@ spec:
         app.kubernetes.io/managed-by: Helm
         app.kubernetes.io/name: matrixkv-operator
         app.kubernetes.io/part-of: matrixkv
-        app.kubernetes.io/version: 0.2.0
-        helm.sh/chart: matrixkv-operator-0.2.0
+        app.kubernetes.io/version: 0.3.0
+        helm.sh/chart: matrixkv-operator-0.3.0
         matrixkv.io/operator: "true"
       annotations:
         kubectl.kubernetes.io/default-container: operator
@@ -323,7 +323,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: operator
-          image: "matrixkv/matrixkv:0.2.0"
+          image: "matrixkv/matrixkv:0.3.0"
           imagePullPolicy: IfNotPresent
           command: [node, /app/dist/operator/main.js]
           env:
@@ -392,8 +392,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/part-of: matrixkv
-    app.kubernetes.io/version: 0.2.0
-    helm.sh/chart: matrixkv-operator-0.2.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: matrixkv-operator-0.3.0
     release: prometheus
 spec:
   selector:
@@ -424,8 +424,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/part-of: matrixkv
-    app.kubernetes.io/version: 0.2.0
-    helm.sh/chart: matrixkv-operator-0.2.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: matrixkv-operator-0.3.0
     release: prometheus
 spec:
   selector:
@@ -463,8 +463,8 @@ metadata:
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/part-of: matrixkv
-    app.kubernetes.io/version: 0.2.0
-    helm.sh/chart: matrixkv-operator-0.2.0
+    app.kubernetes.io/version: 0.3.0
+    helm.sh/chart: matrixkv-operator-0.3.0
     release: prometheus
 spec:
   selector:
@@ -495,10 +495,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -513,10 +513,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -545,10 +545,10 @@ metadata:
   labels:
     app.kubernetes.io/name: matrixkv-operator
     app.kubernetes.io/instance: matrixkv-operator
-    app.kubernetes.io/version: "0.2.0"
+    app.kubernetes.io/version: "0.3.0"
     app.kubernetes.io/part-of: matrixkv
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: matrixkv-operator-0.2.0
+    helm.sh/chart: matrixkv-operator-0.3.0
   annotations:
     helm.sh/hook: test
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
@@ -588,7 +588,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: check
-      image: "matrixkv/matrixkv:0.2.0"
+      image: "matrixkv/matrixkv:0.3.0"
       imagePullPolicy: IfNotPresent
       command: [node, /app/dist/operator/install-check.js]
       args:
