@@ -3,13 +3,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DEFAULT_KEYSPACE_SETTINGS } from '../../lib/api/keyspace/keyspace-service.ts';
+import { invalidSpecStatus } from '../status/conditions.ts';
 import { no } from '../status/finding.ts';
-import { worldOf } from '../testing/test-world.ts';
-import { findObstacle } from './obstacles.ts';
+import { clusterOf, NOW, worldOf } from '../testing/test-world.ts';
+import { findClusterObstacle, findObstacle } from './obstacles.ts';
 
 test('findObstacle() rejects the keyspace that a node creates at its first call', () => {
   assert.equal(obstacleOf('shop'), undefined);
   assert.match(obstacleOf('default') ?? '', /would create it again/);
+});
+
+test('findClusterObstacle() names the error in a spec, which keeps certificates from nodes', () => {
+  const status = invalidSpecStatus(clusterOf(), 'spec.data is wrong', NOW);
+  const obstacle = findClusterObstacle(worldOf({ status }));
+  assert.equal(obstacle, 'cluster demo has an invalid spec: spec.data is wrong');
 });
 
 function obstacleOf(name: string): string | undefined {

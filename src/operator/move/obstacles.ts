@@ -8,7 +8,7 @@ import type { BackedUp } from '../keyspace/backed-up.ts';
 import { recordsOwners } from '../keyspace/ownership.ts';
 import { hasClientAuthority, type MatrixKVKeyspace } from '../keyspace/resource.ts';
 import { activeTlsOf, requiresTls, wantedMode } from '../model/tls-mode.ts';
-import { trustedDatabaseOf, type World } from '../model/world.ts';
+import { conditionOf, trustedDatabaseOf, type World } from '../model/world.ts';
 import { hashOf } from '../objects/hash.ts';
 import { describeRestore } from '../status/restore-status.ts';
 
@@ -33,6 +33,8 @@ export function findObstacle(sides: Sides): string | undefined {
 export function findClusterObstacle(cluster: World): string | undefined {
   const subject = `cluster ${nameOf(cluster)}`;
   if (cluster.spec.isPaused) return `${subject} has spec.paused`;
+  const ready = conditionOf(cluster.cluster, 'Ready');
+  if (ready?.reason === 'InvalidSpec') return `${subject} has an invalid spec: ${ready.message}`;
   if (trustedDatabaseOf(cluster) === undefined) return `${subject} does not respond`;
   if (describeRestore(cluster) !== undefined) return `${subject} is being restored`;
   if (recordsOwners(cluster)) return undefined;
