@@ -86,6 +86,7 @@ async function proceed(move: Move, destination: World | undefined): Promise<Move
   const at = (finding: Finding): MoveProgress => ({ place, destination, finding });
   const run = await readRun(resource, kube);
   const job = `Job ${jobNameOf(resource)}`;
+  const copying = at(yes('Copying', `${job} copies the keyspace to cluster ${to}`));
   if (!isWanted && run.job !== undefined) await deleteObject(kube, run.job);
   const mayHaveRun = RUNNING.includes(conditionOf(resource, 'Moving')?.reason ?? '');
   if (mayHaveRun) {
@@ -100,9 +101,8 @@ async function proceed(move: Move, destination: World | undefined): Promise<Move
       // The source may have become read-only since it was read.
       if ((await readKeyspace(keyspaceIn(cluster, move)))?.readOnly !== false)
         return { place: { cluster: to, movingFrom: from }, finding: switching(to) };
-    } else if (isWanted && run.job !== undefined && !run.hasEnded) {
-      return at(yes('Copying', `${job} copies the keyspace to cluster ${to}`));
-    } else await rollBack(move, { source, copy, destination });
+    } else if (isWanted && run.job !== undefined && !run.hasEnded) return copying;
+    else await rollBack(move, { source, copy, destination });
   }
   if (!isWanted) {
     if (!mayHaveRun || !(run.hasPod || run.job)) return { place: { cluster: from } };
@@ -119,7 +119,7 @@ async function proceed(move: Move, destination: World | undefined): Promise<Move
   if (waiting !== undefined) return at(waiting);
   if (mayHaveRun)
     await startJob(resource, { from: cluster.cluster, to: destination.cluster }, move);
-  return at(yes('Copying', `${job} copies the keyspace to cluster ${to}`));
+  return copying;
 }
 
 /** A discard fails if the copy has opened, and keeps it from opening later. */
