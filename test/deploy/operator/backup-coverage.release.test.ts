@@ -7,7 +7,6 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { EPOCH_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
@@ -168,12 +167,9 @@ test('a backup stays with its tenant when another one gets the name', {
 });
 
 async function start(t: TestContext): Promise<Bench & { readonly team: Scenario }> {
-  const definitions = [KINDS.backup, KINDS.restore, KINDS.keyspace].map(async ({ plural }) =>
-    parse(await readFile(join(import.meta.dirname, `../../../deploy/crds/${plural}.yaml`), 'utf8')),
-  );
   const [node, mounts] = await Promise.all([MkvNode.start(), makeDirectory()]);
   t.after(() => node.close());
-  const plane = await startControlPlane(kube, await Promise.all(definitions));
+  const plane = await startControlPlane(kube, [KINDS.backup, KINDS.restore, KINDS.keyspace]);
   const [s, team] = [await Scenario.open(t, plane, 'kv'), await Scenario.open(t, plane, 'team')];
   t.after(() => plane.server.close());
   shrink(s);

@@ -2,10 +2,7 @@
 // library decides what is ready, and a real node stores the keyspaces.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { after, before, suite, type TestContext, test } from 'node:test';
-import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { OWNER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
@@ -32,13 +29,8 @@ const node = (): MkvNode => must(running, 'The node was started');
 
 suite('GitOps tools', { skip: kube.skip || kstatus.skip }, () => {
   before(async () => {
-    const definitions = DEPENDENTS.map(async ({ plural }) =>
-      parse(
-        await readFile(join(import.meta.dirname, `../../../deploy/crds/${plural}.yaml`), 'utf8'),
-      ),
-    );
     running = await MkvNode.start();
-    started = await startControlPlane(kube, await Promise.all(definitions));
+    started = await startControlPlane(kube, DEPENDENTS);
   });
   after(() => Promise.all([started?.server.close(), running?.close()]));
 

@@ -20,7 +20,7 @@ import { KINDS } from '../../../src/operator/kube/kube-client.ts';
 import type { ConfigMap, Secret } from '../../../src/operator/kube/objects.ts';
 import { conditionOf } from '../../../src/operator/model/world.ts';
 import { findProgram } from '../../harness/programs.ts';
-import { type ControlPlane, Scenario } from './operator-harness.ts';
+import { type ControlPlane, Scenario, startControlPlane } from './operator-harness.ts';
 import { nodeCertificate, untilReconciled } from './operator-tls-scenarios.ts';
 import {
   credentialsIn,
@@ -28,7 +28,6 @@ import {
   remove,
   signedBy,
   startCluster,
-  startWithKeyspaces,
   untilKeyspace,
 } from './tenant-harness.ts';
 
@@ -40,7 +39,7 @@ const plane = (): ControlPlane => must(started, 'The control plane was started')
 
 suite('Access to keyspaces', { skip: kube.skip }, () => {
   before(async () => {
-    started = await startWithKeyspaces(kube);
+    started = await startControlPlane(kube, [KINDS.keyspace]);
   });
   after(() => started?.server.close());
 

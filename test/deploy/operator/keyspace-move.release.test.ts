@@ -2,10 +2,8 @@
 // mkv. Its clients are a kube-apiserver, and one with a certificate that is signed as by Kamaji.
 
 import assert from 'node:assert/strict';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { after, before, suite, type TestContext, test } from 'node:test';
-import { parse } from 'yaml';
 import { EtcdClient } from '../../../src/cli/keyspace/copy/etcd-client.ts';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { EMPTY, utf8 } from '../../../src/lib/kernel/bytes.ts';
@@ -37,12 +35,7 @@ const plane = (): ControlPlane => must(started, 'The control plane was started')
 
 suite('Moves of a keyspace', { skip: kube.skip }, () => {
   before(async () => {
-    const read = async (plural: string): Promise<unknown> =>
-      parse(
-        await readFile(join(import.meta.dirname, `../../../deploy/crds/${plural}.yaml`), 'utf8'),
-      );
-    const plurals = [KINDS.keyspace, KINDS.backup, KINDS.restore].map(({ plural }) => plural);
-    started = await startControlPlane(kube, await Promise.all(plurals.map(read)));
+    started = await startControlPlane(kube, [KINDS.keyspace, KINDS.backup, KINDS.restore]);
   });
   after(() => started?.server.close());
 

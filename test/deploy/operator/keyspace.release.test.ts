@@ -44,7 +44,7 @@ const node = (): MkvNode => must(running, 'The node was started');
 suite('Keyspaces on a control plane', { skip: kube.skip }, () => {
   before(async () => {
     running = await MkvNode.start();
-    started = await startControlPlane(kube, [await readYaml('crds/matrixkvkeyspaces.yaml')]);
+    started = await startControlPlane(kube, [KINDS.keyspace]);
     await installDefinition(started, KINDS.certificate);
   });
   after(() => Promise.all([started?.server.close(), running?.close()]));

@@ -48,18 +48,18 @@ export interface ControlPlane {
   readonly operatorToken: string;
 }
 
-/** `definitions` are CRDs whose resources the garbage collector must know from its start. */
+/** `kinds` are further CRDs, which the garbage collector must know from its start. */
 export async function startControlPlane(
   kube: Program,
-  definitions: readonly unknown[] = [],
+  kinds: readonly Kind[] = [],
 ): Promise<ControlPlane> {
   const server = await ApiServer.start(kube);
   try {
     const read = (file: string): Promise<string> =>
       readFile(join(import.meta.dirname, file), 'utf8');
-    const definition = parse(await read('../../../deploy/crds/matrixkvclusters.yaml'));
-    for (const one of [...definitions, definition]) {
-      await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', one);
+    for (const { plural } of [...kinds, KINDS.cluster]) {
+      const definition = parse(await read(`../../../deploy/crds/${plural}.yaml`));
+      await post(server, '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', definition);
     }
     await post(server, '/api/v1/namespaces', { metadata: { name: 'matrixkv-system' } });
     await post(server, `${SYSTEM}/serviceaccounts`, { metadata: { name: 'matrixkv-operator' } });

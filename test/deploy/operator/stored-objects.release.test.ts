@@ -3,11 +3,8 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
-import { join } from 'node:path';
 import { after, before, suite, type TestContext, test } from 'node:test';
-import { parse } from 'yaml';
 import { must } from '../../../src/lib/kernel/assert.ts';
 import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import { SUPPORTED_CLUSTER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
@@ -24,7 +21,6 @@ import { BACKUP } from '../crds/backup-definition-cases.ts';
 import { startWebhook } from './mutating-webhook.ts';
 import { type ControlPlane, Scenario, startControlPlane } from './operator-harness.ts';
 
-const CRDS = join(import.meta.dirname, '../../../deploy/crds');
 const CONTINUOUS = { ...BACKUP, schedule: undefined, continuous: {} };
 /** Every UTF-16 code unit but the surrogates, some between spaces, and one surrogate pair. */
 const CHARACTERS = Array.from({ length: 0x10000 }, (_, code) => String.fromCharCode(code))
@@ -39,10 +35,7 @@ let namespaces = 0;
 
 suite('Objects on a control plane', { skip: kube.skip, concurrency: true }, () => {
   before(async () => {
-    const crds = [KINDS.backup, KINDS.restore, KINDS.keyspace].map(async ({ plural }) =>
-      parse(await readFile(join(CRDS, `${plural}.yaml`), 'utf8')),
-    );
-    started = await startControlPlane(kube, await Promise.all(crds));
+    started = await startControlPlane(kube, [KINDS.backup, KINDS.restore, KINDS.keyspace]);
   });
   after(() => started?.server.close());
 

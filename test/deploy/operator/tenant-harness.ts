@@ -3,12 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
 import { type RequestOptions, request } from 'node:https';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { TestContext } from 'node:test';
-import { parse } from 'yaml';
 import { OWNER_VERSION } from '../../../src/lib/kernel/cluster/cluster-version.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import {
@@ -21,21 +18,15 @@ import { KINDS } from '../../../src/operator/kube/kube-client.ts';
 import type { ConfigMap, Secret } from '../../../src/operator/kube/objects.ts';
 import { keyPairIn, textIn } from '../../../src/operator/observe/certificates.ts';
 import { PlainNodes } from '../../harness/plain-nodes.ts';
-import type { Program } from '../../harness/programs.ts';
 import { makeDirectory, removeDirectory } from '../../harness/temporary-directory.ts';
-import { type ControlPlane, type Scenario, startControlPlane } from './operator-harness.ts';
+import type { Scenario } from './operator-harness.ts';
 import { SMALL, shrink, untilReconciled } from './operator-tls-scenarios.ts';
 
-const DEFINITION = join(import.meta.dirname, '../../../deploy/crds/matrixkvkeyspaces.yaml');
 export const OK = 200;
 
 interface ClusterOptions {
   readonly clusterVersion?: number;
   readonly nodeFlags?: readonly string[];
-}
-
-export async function startWithKeyspaces(kube: Program): Promise<ControlPlane> {
-  return await startControlPlane(kube, [parse(await readFile(DEFINITION, 'utf8'))]);
 }
 
 /** Waits until the resource and its Secrets are gone. */

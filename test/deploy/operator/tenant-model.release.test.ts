@@ -13,9 +13,9 @@ import { annotationOf, type Decision } from '../../../src/operator/keyspace/deci
 import { userPrefixOf } from '../../../src/operator/keyspace/resource.ts';
 import { KINDS } from '../../../src/operator/kube/kube-client.ts';
 import { findProgram } from '../../harness/programs.ts';
-import { type ControlPlane, post } from './operator-harness.ts';
+import { type ControlPlane, post, startControlPlane } from './operator-harness.ts';
 import { untilReconciled } from './operator-tls-scenarios.ts';
-import { remove, startWithKeyspaces } from './tenant-harness.ts';
+import { remove } from './tenant-harness.ts';
 import type { Keyspace } from './tenant-model.ts';
 import { World } from './tenant-model-world.ts';
 
@@ -50,7 +50,7 @@ let plane: ControlPlane | undefined;
 
 suite('Tenants and a model', { skip: kube.skip }, () => {
   before(async () => {
-    plane = await startWithKeyspaces(kube);
+    plane = await startControlPlane(kube, [KINDS.keyspace]);
   });
   after(() => plane?.server.close());
 
