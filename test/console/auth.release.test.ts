@@ -73,6 +73,8 @@ describe('The console with authentication', { skip, timeout: 600_000 }, () => {
     await start(1, '--roles', 'data');
     await until({ what: 'the cluster accepts changes', withinMs: PATIENCE_MS }, async () => {
       assert.equal(JSON.parse(await api('GET', 'stores')).stores.length, 2);
+      // If node1 joins late, node0 has protected the cluster by then, which locks node1 out.
+      assert.deepEqual(JSON.parse(await api('DELETE', 'auth/protection')).pendingNodes, []);
       await grant('alice', [
         { type: 'read', prefix: 'shop/' },
         { type: 'read', prefix: 'catalog/' },
