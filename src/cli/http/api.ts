@@ -18,7 +18,6 @@ import {
   STORE,
 } from '../../lib/api/admin/cluster.ts';
 import { readKeyspaceSurvey } from '../../lib/api/keyspace/keyspace-codec.ts';
-import type { KeyspaceSurvey } from '../../lib/api/keyspace/keyspace-service.ts';
 import { type SurveyedKeyspace, surveyed } from '../../lib/api/keyspace/keyspace-state.ts';
 import { toHex, view } from '../../lib/kernel/bytes.ts';
 import { messageOf } from '../../lib/kernel/error-text.ts';
@@ -80,14 +79,12 @@ export class Api {
   }
 
   async keyspaces(): Promise<readonly SurveyedKeyspace[]> {
-    const { body } = await this.#caller.call({ method: 'GET', path: SURVEY });
-    return await this.#withLostNodes(decodeJson(body, readKeyspaceSurvey));
+    return await this.#keyspacesIn(await this.#caller.call({ method: 'GET', path: SURVEY }));
   }
 
   /** Like `keyspaces`, but a keyspace counts as unavailable unless it responds within a second. */
   async quickKeyspaces(): Promise<readonly SurveyedKeyspace[]> {
-    const { body } = await this.#caller.followUp(SURVEY);
-    return await this.#withLostNodes(decodeJson(body, readKeyspaceSurvey));
+    return await this.#keyspacesIn(await this.#caller.followUp(SURVEY));
   }
 
   async stores(): Promise<readonly ListedStore[]> {
@@ -140,7 +137,8 @@ export class Api {
     await this.#caller.call({ method, path: `${path}?${query}`, isIdempotent: true });
   }
 
-  async #withLostNodes(survey: KeyspaceSurvey): Promise<readonly SurveyedKeyspace[]> {
+  async #keyspacesIn({ body }: { readonly body: Uint8Array }): Promise<SurveyedKeyspace[]> {
+    const survey = decodeJson(body, readKeyspaceSurvey);
     if (survey.unavailable.length === 0) return surveyed(survey);
     return await Promise.all([this.shards({ isLocal: false }), this.stores()]).then(
       ([shards, stores]) => surveyed(survey, { shards, stores }),

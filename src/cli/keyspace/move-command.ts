@@ -5,10 +5,9 @@ import { checkKeyspaceName } from '../../lib/api/keyspace/keyspace-name.ts';
 import { SystemClock } from '../../lib/kernel/clock.ts';
 import { MatrixError } from '../../lib/kernel/errors.ts';
 import { counted, formatSize } from '../../lib/kernel/quantity.ts';
-import { AuthApi } from '../auth/auth-api.ts';
+import { authApiOf } from '../auth/auth-api.ts';
 import { type CommandContext, type GlobalOptions, printJson } from '../command-context.ts';
 import { CliError } from '../exit-codes.ts';
-import { HttpCaller } from '../http/http-caller.ts';
 import { StageProgress } from './copy/move/stage-progress.ts';
 import { keyspacesOf } from './keyspace-options.ts';
 
@@ -86,7 +85,6 @@ function targetOptionsOf(options: MoveOptions): GlobalOptions {
 
 async function connect(options: GlobalOptions, context: CommandContext) {
   const keyspaces = await keyspacesOf(options, context);
-  const caller = new HttpCaller({ ...keyspaces.target, timeoutMs: options.timeout });
-  const { authEnabled } = await new AuthApi(caller).whoami();
+  const { authEnabled } = await (await authApiOf(options, context)).whoami();
   return { ...keyspaces, isProtected: authEnabled };
 }

@@ -121,9 +121,7 @@ export class Cluster implements AsyncDisposable {
         })
       : request(options);
     const [response] = await once(sent.end(body), 'response');
-    const result =
-      (response.statusCode < 400 ? '' : `${response.statusCode} `) + (await text(response));
-    return result;
+    return (response.statusCode < 400 ? '' : `${response.statusCode} `) + (await text(response));
   }
 
   /** Calls etcd's JSON gateway. The keyspace '' sends no header. */

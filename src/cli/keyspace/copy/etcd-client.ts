@@ -176,10 +176,8 @@ export class EtcdClient implements Server, Disposable {
   async isReadOnly(): Promise<boolean> {
     // The probe goes through the log, and a shared etcd never stops for one customer.
     if (this.prefix !== undefined) return false;
-    return await this.#call(KV, KV.methods.deleteRange, {
-      key: PROBED_KEY,
-      rangeEnd: PROBED_KEY,
-    }).then(
+    const request = { key: PROBED_KEY, rangeEnd: PROBED_KEY };
+    return await this.#call(KV, KV.methods.deleteRange, request).then(
       () => false,
       (error: unknown) =>
         hasCode(error, 'PRECONDITION_FAILED') && /is read-only/.test(messageOf(error)),
