@@ -48,6 +48,8 @@ const WAIT = { withinMs: 300_000, pollMs: 3_000 };
 
 test('twenty control planes outlast the loss of a pod and a volume', needsMachines(), (context) =>
   withEvidence(context, async () => {
+    // Even after a failure, because their pods would starve the scenarios that follow.
+    context.after(deleteTenants);
     // Without a request, it would take seconds to remove a lost pod from a Service.
     const proxy = ['daemonset/kube-proxy', '-n', 'kube-system'];
     await kubectl('set', 'resources', ...proxy, `--requests=cpu=${CPU.proxy}`);
@@ -88,14 +90,16 @@ test('twenty control planes outlast the loss of a pod and a volume', needsMachin
     const longestMs = Math.max(0, ...outages.map(lengthOf));
     assert.ok(longestMs < OUTAGE_MS_MAX, `The longest outage took ${seconds(longestMs)}`);
     assert.deepEqual(deposed, [], 'Controller managers have lost their leadership');
-
-    for (const namespace of [OTHER_NAMESPACE, NAMESPACE]) {
-      await kubectl('delete', 'mkvkeyspace', '--all', '-n', namespace, '--timeout=120s');
-    }
-    await kubectl('delete', 'namespace', OTHER_NAMESPACE, '--timeout=120s');
-    await deleteDatabase();
   }),
 );
+
+async function deleteTenants(): Promise<void> {
+  for (const namespace of [OTHER_NAMESPACE, NAMESPACE]) {
+    await kubectl('delete', 'mkvkeyspace', '--all', '-n', namespace, '--timeout=120s');
+  }
+  await kubectl('delete', 'namespace', OTHER_NAMESPACE, '--ignore-not-found', '--timeout=120s');
+  await deleteDatabase();
+}
 
 async function createTenants(loadBalancer: string): Promise<readonly Tenant[]> {
   await apply({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: OTHER_NAMESPACE } });
