@@ -90,10 +90,7 @@ export const OPERATOR_METRICS: MetricTable = {
   [BACKUP_CONDITION]: {
     type: 'gauge',
     help: 'The conditions of each MatrixKVBackup: 1 for True, 0 for False, -1 for Unknown.',
-    labels: {
-      ...BACKUP_LABELS,
-      type: ['Ready', 'Stale', 'Stalled', 'Incomplete', 'Verified', 'PruningPaused'],
-    },
+    labels: { ...BACKUP_LABELS, type: 'the condition' },
   },
   [BACKUP_TIME]: {
     type: 'gauge',

@@ -12,6 +12,7 @@ import { SystemClock } from '../../../src/lib/kernel/clock.ts';
 import type { JsonObject } from '../../../src/lib/kernel/json-reader.ts';
 import { NOOP_OBSERVER } from '../../../src/lib/kernel/observer.ts';
 import { SeededRandom } from '../../../src/lib/kernel/random.ts';
+import { MetricValues } from '../../../src/lib/telemetry/metric-values.ts';
 import { certificatesIn } from '../../../src/lib/tls/pem.ts';
 import { BackupOperator } from '../../../src/operator/backup/backup-operator.ts';
 import type { MatrixKVCluster } from '../../../src/operator/cluster/custom-resource.ts';
@@ -23,12 +24,13 @@ import { connectApiServer } from '../../../src/operator/kube/api-server.ts';
 import { KINDS, type Kind, type ObjectKey } from '../../../src/operator/kube/kube-client.ts';
 import { formatKey, keyOf, parseKey } from '../../../src/operator/kube/object-key.ts';
 import type { ConfigMap, KubeObject, Pod, Secret } from '../../../src/operator/kube/objects.ts';
+import { OPERATOR_METRICS } from '../../../src/operator/metrics.ts';
 import { advanceMove } from '../../../src/operator/move/advance-move.ts';
 import { keyPairIn } from '../../../src/operator/observe/certificates.ts';
 import { ALL_CLUSTERS } from '../../../src/operator/observe/cluster-objects.ts';
 import { Watches } from '../../../src/operator/observe/watches.ts';
 import { WorkQueue } from '../../../src/operator/runtime/work-queue.ts';
-import type { Gauge } from '../../../src/operator/status/status-gauges.ts';
+import { type Gauge, StatusGauges } from '../../../src/operator/status/status-gauges.ts';
 import { clusterJson, storeJson } from '../../../src/operator/testing/node-responses.ts';
 import { TLS_OPTIONS } from '../../../src/operator/testing/test-world.ts';
 import { ApiServer } from '../../harness/api-server.ts';
@@ -149,7 +151,10 @@ export class Scenario {
   async startOperator({ withBackups = false, withKeyspaces = false } = {}): Promise<void> {
     const api = this.#connect(this.#plane.operatorToken);
     const namespaces = [this.namespace, ...this.otherNamespaces];
-    const common = { clock: this.#clock, random: new SeededRandom(1), observer: NOOP_OBSERVER };
+    // The real table, because a label that it lacks crashes the operator.
+    const metrics = new MetricValues(OPERATOR_METRICS);
+    const observer = { ...NOOP_OBSERVER, metrics };
+    const common = { clock: this.#clock, random: new SeededRandom(1), observer };
     const queue = new WorkQueue({
       ...common,
       work: async (key) => {
@@ -164,9 +169,13 @@ export class Scenario {
     };
     const images = { imageRepository: 'matrixkv/matrixkv', platformAssignsUserIds: false };
     const warn = (_: object, message: string): void => void this.warnings.push(message);
-    const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
-    const gauges = { replace: this.gauges.set.bind(this.gauges) };
-    const optional = { ...common, api, events, gauges, observer, namespaces };
+    const warning = { metrics, log: { ...observer.log, warn } };
+    const exported = new StatusGauges(metrics);
+    const replace = (id: string, gauges: readonly Gauge[]): void => {
+      exported.replace(id, gauges);
+      this.gauges.set(id, gauges);
+    };
+    const optional = { ...common, api, events, gauges: { replace }, observer: warning, namespaces };
     const backups: BackupOperator = new BackupOperator({
       ...optional,
       ...images,
