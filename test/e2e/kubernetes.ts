@@ -44,7 +44,11 @@ export interface Pod {
       readonly containerID?: string;
       readonly state: { readonly terminated?: { readonly exitCode: number } };
       readonly lastState?: {
-        readonly terminated?: { readonly containerID: string; readonly exitCode: number };
+        readonly terminated?: {
+          readonly containerID: string;
+          readonly exitCode: number;
+          readonly finishedAt: string;
+        };
       };
     }[];
   };

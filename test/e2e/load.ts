@@ -8,6 +8,7 @@ import { isProtected, NAME, NAMESPACE, untilWhole, wholeDatabase } from './datab
 import { saveEvidence } from './evidence.ts';
 import { LoadPod, type LoadPodOptions } from './load-pod.ts';
 import type { MarkersReport } from './markers.ts';
+import { assertNoOperatorCrash } from './operator-pods.ts';
 import { readSession } from './session.ts';
 import { attribute } from './timeline.ts';
 import { ACCESS, authorizeLoad } from './tls-checks.ts';
@@ -68,13 +69,15 @@ export async function startLoad(
   });
 }
 
-/** Saves diagnostics if `act` fails. */
+/** Saves diagnostics if `act` fails, or the operator has crashed meanwhile. */
 export async function withEvidence(
   context: TestContext,
   act: () => Promise<unknown>,
 ): Promise<void> {
+  const start = Date.now();
   try {
     await act();
+    await assertNoOperatorCrash(start);
   } catch (error) {
     await saveEvidence(`${readSession().evidence}/${context.name.replaceAll(/\W+/g, '-')}`);
     throw error;
