@@ -41,6 +41,13 @@ export interface Tenant {
   readonly cpu?: string;
 }
 
+interface LoadOptions {
+  /** The pause of each writer between its objects. */
+  readonly paceMs: number;
+  /** Otherwise, a watch that expires is a violation. */
+  readonly mayRelist?: boolean;
+}
+
 /** All its objects have names that start with that of its keyspace. */
 export class HostedControlPlane {
   readonly keyspace: string;
@@ -126,8 +133,7 @@ export class HostedControlPlane {
     return kubectl('exec', ...pod, '--', 'kubectl', `--kubeconfig=${FILES}/kubeconfig`, ...args);
   }
 
-  /** Each writer pauses for `paceMs` between its objects. */
-  async startLoad({ paceMs }: { readonly paceMs: number }): Promise<void> {
+  async startLoad({ paceMs, mayRelist = false }: LoadOptions): Promise<void> {
     watchPods();
     const container = {
       name: 'load',
@@ -139,6 +145,7 @@ export class HostedControlPlane {
         `${FILES}/token`,
         `${paceMs}`,
         ...(this.#hasControllers ? ['--scale'] : []),
+        ...(mayRelist ? ['--relist'] : []),
       ],
       env: [{ name: 'NODE_EXTRA_CA_CERTS', value: `${FILES}/ca.crt` }],
     };

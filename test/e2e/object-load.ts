@@ -1,6 +1,7 @@
 // Runs in a pod, and loads a hosted kube-apiserver: it creates, changes and deletes objects, and
-// watches them. With --scale it also scales a Deployment. After SIGTERM it compares the
-// acknowledged writes with the events and the stored objects, and prints one line of JSON.
+// watches them. With --scale it also scales a Deployment, and with --relist its watches may expire.
+// After SIGTERM it compares the acknowledged writes with the events and the stored objects, and
+// prints one line of JSON.
 
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -30,10 +31,11 @@ interface Item {
 /** What one watcher has seen. */
 interface View {
   /** Versions by name. */
-  readonly objects: Map<string, string>;
+  objects: Map<string, string>;
   /** `NAME VERSION`, or `NAME deleted`. */
   readonly changes: Set<string>;
   version: string;
+  hasRelisted?: true;
 }
 
 const NAMESPACE = '/api/v1/namespaces/default';
@@ -129,18 +131,27 @@ async function scale(): Promise<void> {
   }
 }
 
-/** The watch resumes from its last version, and never lists again. */
+/** The watch resumes from its last version. */
 async function watch(plural: string): Promise<View> {
   const list = await call(`${NAMESPACE}/${plural}`);
   const { resourceVersion: version } = list.metadata;
-  const view = { objects: versionsIn(list), changes: new Set<string>(), version };
+  const view: View = { objects: versionsIn(list), changes: new Set(), version };
+  const relist = async (): Promise<void> => {
+    const again = await call(`${NAMESPACE}/${plural}`);
+    view.objects = versionsIn(again);
+    view.version = again.metadata.resourceVersion;
+    view.hasRelisted = true;
+  };
   const follow = async (): Promise<void> => {
     const url = `${server}${NAMESPACE}/${plural}?watch=true&resourceVersion=${view.version}`;
     const { body } = await fetch(url, { headers: { authorization } });
     for await (const line of createInterface({ input: Readable.from(body ?? []) })) {
       const { type, object } = JSON.parse(line);
       // The API server has lost its own watch of the keyspace, and with it its history.
-      if (object?.reason === 'Expired') violations.add(`The watch of ${plural} has expired`);
+      if (object?.reason === 'Expired') {
+        if (process.argv.includes('--relist')) return await relist();
+        violations.add(`The watch of ${plural} has expired`);
+      }
       if (type === undefined || type === 'ERROR') throw new Error(`Watch of ${plural}: ${line}`);
       const { name, resourceVersion } = object.metadata;
       if (Number(resourceVersion) <= Number(view.version)) violations.add(`Out of order: ${line}`);
@@ -173,7 +184,8 @@ async function check(
   if (!isEqual) violations.add(`The watcher of ${plural} has not reached the stored objects`);
   for (const change of acknowledged) {
     const [name = '', version] = change.split(' ');
-    if (!view.changes.has(change)) violations.add(`Missed in ${plural}: ${change}`);
+    if (!view.hasRelisted && !view.changes.has(change))
+      violations.add(`Missed in ${plural}: ${change}`);
     const isKept =
       version === 'deleted'
         ? !stored.has(name)

@@ -51,7 +51,7 @@ test('a hosted Kubernetes moves to another cluster, whose backup covers it', (co
     await untilReason(NAMESPACE, 'keyspaces/tenant', { Moving: 'WaitingForClients' });
     await hosted.restartApiServer();
     await hosted.startControllers();
-    await hosted.startLoad({ paceMs: 200 });
+    await hosted.startLoad({ paceMs: 200, mayRelist: true });
     await hosted.untilScaled();
 
     await kubectl('annotate', ...TENANT, `matrixkv.io/switch-to=${TARGET}`);
