@@ -15,7 +15,7 @@ const PAGE = new URL('../../../docs/get-started/control-planes.md', import.meta.
 const DEPLOY = fileURLToPath(new URL('../../../deploy', import.meta.url));
 const NAMESPACE = 'get-started';
 
-test('two control planes are started, and one is restored and filled up', (context) =>
+test('two control planes are started, and one is restored, filled up and offboarded', (context) =>
   withEvidence(context, async () => {
     await using folder = await mkdtempDisposable(join(tmpdir(), 'matrixkv-get-started-'));
     await symlink(DEPLOY, join(folder.path, 'deploy'));
@@ -35,6 +35,7 @@ test('two control planes are started, and one is restored and filled up', (conte
     assert.match(output, /^NAME .*\napples .*\nNAME .*\nberries .*\n/m);
     assert.match(output, /red-1 condition met\nNAME .*\napples /);
     assert.match(output, /^red is full\nconfigmap\/plums created$/m);
+    assert.match(output, /"red" deleted.*\nNAME .*\nberries /);
     await kubectl('delete', 'namespace', NAMESPACE, '--timeout=120s');
   }));
 
