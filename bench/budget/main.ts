@@ -75,7 +75,9 @@ try {
   for (const index of members) void runHere(nodes.flagsOf(index));
   await untilReplicated(nodes, { members, withinMs: READY_MS_MAX });
   if (SHARDS === 1) await createKeyspace(nodes, 'default');
-  const kv = await connect({ endpoints: members.map((index) => nodes.peerAddress(index)) });
+  const endpoints = members.map((index) => nodes.peerAddress(index));
+  // Three unoptimized nodes share this thread, and the machine may be busy.
+  const kv = await connect({ endpoints, timeoutMs: READY_MS_MAX });
   await kv.putMany(Array.from({ length: KEYS }, (_, number) => [keyOf(number), VALUE]));
   await Promise.all(nodes.urls().map(untilSettled));
   await (SHARDS === 1 ? saturate(kv) : spread(nodes.url(0)));
