@@ -24,6 +24,7 @@ const VERSION = 'v1.34.4';
 /** Where the pods mount the Secret with the control plane's own files. */
 const FILES = '/hosted';
 const WAIT_MS = 240_000;
+const CONTROLLERS_MS = 120_000;
 
 interface PodSpec {
   readonly containers: readonly [{ readonly name: string; readonly [field: string]: unknown }];
@@ -206,7 +207,7 @@ export async function untilControllersWork(
 ): Promise<void> {
   await plane.kubectl('create', 'namespace', namespace);
   await untilTrue(`${namespace} has a ServiceAccount`, {
-    withinMs: WAIT_MS,
+    withinMs: CONTROLLERS_MS,
     problem: () => plane.kubectl('get', 'sa', 'default', '-n', namespace).then(() => ''),
   });
 }
