@@ -35,7 +35,8 @@ interface View {
   /** `NAME VERSION`, or `NAME deleted`. */
   readonly changes: Set<string>;
   version: string;
-  hasRelisted?: true;
+  /** The versions that a new list has skipped: those after the first, up to the second. */
+  readonly gaps: [number, number][];
 }
 
 const NAMESPACE = '/api/v1/namespaces/default';
@@ -135,12 +136,15 @@ async function scale(): Promise<void> {
 async function watch(plural: string): Promise<View> {
   const list = await call(`${NAMESPACE}/${plural}`);
   const { resourceVersion: version } = list.metadata;
-  const view: View = { objects: versionsIn(list), changes: new Set(), version };
+  const view: View = { objects: versionsIn(list), changes: new Set(), version, gaps: [] };
   const relist = async (): Promise<void> => {
     const again = await call(`${NAMESPACE}/${plural}`);
-    view.objects = versionsIn(again);
+    const objects = versionsIn(again);
+    for (const name of view.objects.keys())
+      if (!objects.has(name)) view.changes.add(`${name} deleted`);
+    view.gaps.push([Number(view.version), Number(again.metadata.resourceVersion)]);
+    view.objects = objects;
     view.version = again.metadata.resourceVersion;
-    view.hasRelisted = true;
   };
   const follow = async (): Promise<void> => {
     const url = `${server}${NAMESPACE}/${plural}?watch=true&resourceVersion=${view.version}`;
@@ -182,10 +186,13 @@ async function check(
     return hasLast && isDeepStrictEqual(stored, view.objects);
   });
   if (!isEqual) violations.add(`The watcher of ${plural} has not reached the stored objects`);
+  let written = 0;
   for (const change of acknowledged) {
     const [name = '', version] = change.split(' ');
-    if (!view.hasRelisted && !view.changes.has(change))
-      violations.add(`Missed in ${plural}: ${change}`);
+    // A delete returns no version, and directly follows the object's last write.
+    if (version !== 'deleted') written = Number(version);
+    const isInGap = view.gaps.some(([after, upTo]) => after < written && written <= upTo);
+    if (!isInGap && !view.changes.has(change)) violations.add(`Missed in ${plural}: ${change}`);
     const isKept =
       version === 'deleted'
         ? !stored.has(name)
