@@ -4,11 +4,11 @@
 import assert from 'node:assert/strict';
 import type { TestContext } from 'node:test';
 import type { Image } from './chart.ts';
+import { assertNoOperatorCrash } from './crashes.ts';
 import { isProtected, NAME, NAMESPACE, untilWhole, wholeDatabase } from './database.ts';
 import { saveEvidence } from './evidence.ts';
 import { LoadPod, type LoadPodOptions } from './load-pod.ts';
 import type { MarkersReport } from './markers.ts';
-import { assertNoOperatorCrash } from './operator-pods.ts';
 import { readSession } from './session.ts';
 import { attribute } from './timeline.ts';
 import { ACCESS, authorizeLoad } from './tls-checks.ts';

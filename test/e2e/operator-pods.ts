@@ -1,25 +1,14 @@
 // The operator's pods and their leader.
 
-import assert from 'node:assert/strict';
 import { must } from '../../src/lib/kernel/assert.ts';
 import { OPERATOR_NAMESPACE, RELEASE } from './chart.ts';
-import { look, type Pod, podsOf, readText } from './kubernetes.ts';
+import { look, type Pod, podsOf } from './kubernetes.ts';
 import { killProgram } from './machines.ts';
 
 const LEASE = `/apis/coordination.k8s.io/v1/namespaces/${OPERATOR_NAMESPACE}/leases/${RELEASE}`;
 
 export function operatorPods(): Promise<readonly Pod[]> {
   return podsOf(OPERATOR_NAMESPACE, `app.kubernetes.io/name=${RELEASE}`);
-}
-
-/** The other replica takes over, so nothing else shows a crash. Losing the Lease is none. */
-export async function assertNoOperatorCrash(since: number): Promise<void> {
-  for (const { metadata, status } of await operatorPods()) {
-    const exit = status.containerStatuses?.[0]?.lastState?.terminated;
-    if (exit === undefined || Date.parse(exit.finishedAt) < since) continue;
-    const pod = `/api/v1/namespaces/${OPERATOR_NAMESPACE}/pods/${metadata.name}`;
-    assert.doesNotMatch(await readText(`${pod}/log?previous=true&tailLines=20`), /^ +at /m);
-  }
 }
 
 /** Returns the identity of the Lease holder, which starts with its pod name. */

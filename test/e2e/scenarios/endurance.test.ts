@@ -19,6 +19,7 @@ import {
 } from '../backups.ts';
 import { installChart } from '../chart.ts';
 import { shareCpuByRequests } from '../cpu-shares.ts';
+import { unplannedExits } from '../crashes.ts';
 import {
   allPods,
   applyDatabase,
@@ -46,7 +47,6 @@ import { HostedControlPlane } from '../hosted-control-plane.ts';
 import { applyKeyspace } from '../keyspaces.ts';
 import { kubectl } from '../kubernetes.ts';
 import { finishLoad, startLoad, withEvidence } from '../load.ts';
-import { killedContainers } from '../machines.ts';
 import { operatorPods } from '../operator-pods.ts';
 import { say, step } from '../progress.ts';
 import { readSession } from '../session.ts';
@@ -189,16 +189,14 @@ async function underNativeLoad(context: TestContext, act: () => Promise<void>): 
   await step('Checking the native load', () => finishLoad(load, { context }));
 }
 
-/** The kubelet restarts a crashed process, so no other check would notice it. */
 async function assertNoCrash(faults: readonly InjectedFault[]): Promise<void> {
-  for (const { metadata, status } of [...(await allPods()), ...(await operatorPods())]) {
-    const exit = status.containerStatuses?.[0]?.lastState?.terminated;
-    if (exit === undefined || killedContainers.has(exit.containerID)) continue;
+  const pods = [...(await allPods()), ...(await operatorPods())];
+  for (const { pod, exitCode } of unplannedExits(pods)) {
     // A Prophet member that has lost its volume exits until it is replaced.
-    const isWiped = faults.some(({ wiped }) => wiped === metadata.name);
+    const isWiped = faults.some(({ wiped }) => wiped === pod);
     assert.ok(
-      isWiped && exit.exitCode === NODE_EXIT_CODES.forgottenMember,
-      `${metadata.name} has exited with ${exit.exitCode}`,
+      isWiped && exitCode === NODE_EXIT_CODES.forgottenMember,
+      `${pod} has exited with ${exitCode}`,
     );
   }
 }
