@@ -62,7 +62,7 @@ suite('Keyspaces on a control plane', { skip: kube.skip }, () => {
 });
 
 async function validate(t: TestContext): Promise<void> {
-  await Scenario.open(t, plane(), 'validation');
+  const s = await Scenario.open(t, plane(), 'validation');
   const { apiVersion, kind, plural } = KINDS.keyspace;
   const dryRun = async (change: unknown, name = 'a'): Promise<string> => {
     const path = `/apis/${apiVersion}/namespaces/validation/${plural}?dryRun=All&fieldValidation=Strict`;
@@ -80,6 +80,16 @@ async function validate(t: TestContext): Promise<void> {
   for (const cluster of ['/a', 'a/b/c', 'a'.repeat(41)])
     assert.match(await dryRun({ cluster }), /NAME/);
   for (const name of ['1a', 'a.b', 'a'.repeat(59)]) assert.match(await dryRun({}, name), /most 58/);
+
+  // The operator compares these figures, and a tenant may be allowed to write its status.
+  await s.create(KINDS.keyspace, 'a', { spec: SPEC });
+  const { body } = await plane().server.call({
+    method: 'PATCH',
+    path: `/apis/${apiVersion}/namespaces/validation/${plural}/a/status`,
+    body: { status: { usage: { quota: '2Gi' } } },
+    contentType: 'application/merge-patch+json',
+  });
+  assert.match(Object(body).message, /status.usage.size: Required/);
 }
 
 async function followSpec(t: TestContext): Promise<void> {

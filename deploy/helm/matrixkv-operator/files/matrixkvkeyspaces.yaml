@@ -126,6 +126,7 @@ spec:
                 usage:
                   type: object
                   description: Approximate figures. Large changes show after about a minute, and changes of a tenth within five. For exact ones, use the metrics.
+                  required: [size, quota, keys, requestsPerSecond, observedAt]
                   properties:
                     size: {type: string, description: 'What counts against the quota, such as 12Mi.'}
                     quota: {type: string, description: The quota in effect.}
