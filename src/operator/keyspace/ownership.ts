@@ -10,7 +10,7 @@ import { annotationOf, decisionOn } from './decisions.ts';
 import { userOf } from './keyspace-user.ts';
 import type { Existing, KeyspaceWorld } from './keyspace-world.ts';
 import { publishedLeafOf } from './plan-secret.ts';
-import { adoptsExisting, newUserOf, STORED_IN, uidOfUser } from './resource.ts';
+import { adoptsExisting, firstOwnerOf, newUserOf, STORED_IN, uidOfUser } from './resource.ts';
 import { crossNamespaceKeyOf, isCrossNamespace, storedNameOf } from './stored-name.ts';
 
 /** `takeover` is an adoption that must first end the logins of the former owner. */
@@ -96,7 +96,9 @@ function isOwn(world: KeyspaceWorld, stored: Existing): boolean {
   }
   if (hasAccess(world, stored)) return true;
   if (isCrossNamespace(resource)) return false;
-  if (resource.metadata.annotations?.[STORED_IN] !== undefined) return true;
+  // A keyspace loses the record of its owner only in an old backup or in a copy.
+  if (resource.metadata.annotations?.[STORED_IN] !== undefined)
+    return firstOwnerOf(resource) === undefined || keyspace.source !== '';
   // Even a copy may have had an owner, because cluster versions below 18 record none.
   return users.length === 0 && keyspace.keys === 0 && !keyspace.auth?.users;
 }

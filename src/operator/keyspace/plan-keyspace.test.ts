@@ -31,6 +31,7 @@ import { describeCappedQuota, describeOversizedKey, planKeyspace } from './plan-
 import {
   authorityUserOf,
   FINALIZER,
+  FIRST_OWNER,
   labelsOf,
   type MatrixKVKeyspace,
   STORED_IN,
@@ -119,6 +120,7 @@ test('a resource gets an existing keyspace only as its owner, or with consent', 
     source,
   }));
   const [mark, adopting] = [{ [STORED_IN]: 'uid-0' }, { adoptExisting: true }];
+  const recorded = { ...mark, [FIRST_OWNER]: 'uid-0' };
   // The claims in the cluster's namespace, in another one, and there with consent.
   const cases: readonly (readonly [object | undefined, object, string])[] = [
     [{ owner: { ...owner, uid: 'uid-1' } }, {}, 'own own own'],
@@ -130,6 +132,8 @@ test('a resource gets an existing keyspace only as its owner, or with consent', 
     [{}, {}, 'own foreign takeover'],
     [used, {}, 'foreign foreign takeover'],
     [used, { annotations: mark }, 'own foreign takeover'],
+    [used, { annotations: recorded }, 'foreign foreign takeover'],
+    [restored, { annotations: recorded }, 'own foreign takeover'],
     [used, { user: 'uid-1' }, 'own own own'],
     [copied, {}, 'foreign foreign adoption'],
     [copied, { spec: adopting }, 'adoption foreign adoption'],
