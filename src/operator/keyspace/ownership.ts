@@ -96,9 +96,11 @@ function isOwn(world: KeyspaceWorld, stored: Existing): boolean {
   }
   if (hasAccess(world, stored)) return true;
   if (isCrossNamespace(resource)) return false;
-  // A keyspace loses the record of its owner only in an old backup or in a copy.
+  // Old backups and copies lack the record. So do older volumes, hence consent ends no login.
   if (resource.metadata.annotations?.[STORED_IN] !== undefined)
-    return firstOwnerOf(resource) === undefined || keyspace.source !== '';
+    return (
+      firstOwnerOf(resource) === undefined || keyspace.source !== '' || adoptsExisting(resource)
+    );
   // Even a copy may have had an owner, because cluster versions below 18 record none.
   return users.length === 0 && keyspace.keys === 0 && !keyspace.auth?.users;
 }
