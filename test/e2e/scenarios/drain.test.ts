@@ -9,6 +9,7 @@ import { OPERATOR_NAMESPACE, RELEASE } from '../chart.ts';
 import {
   createDatabase,
   dataPods,
+  deleteDatabase,
   fill,
   isReplicatedOn,
   machineOf,
@@ -63,6 +64,8 @@ test(
 );
 
 test('a Node with two data pods is drained', needsMachines(), async (context) => {
+  // Later scenarios lose a Node, and need the spare store on a Node of its own.
+  context.after(deleteDatabase);
   const setUp = async (): Promise<void> => {
     await createDatabase({ dataPods: WORKERS + 1 });
     await fill(8);
