@@ -9,7 +9,7 @@ import { NodeTls, type NodeTlsOptions } from '../server/tls/node-tls.ts';
 
 export type SecurityPorts = Pick<
   NodeTlsOptions,
-  'clock' | 'observer' | 'onPlaintextCredentials' | 'isProtected'
+  'clock' | 'threadMs' | 'observer' | 'onPlaintextCredentials' | 'isProtected'
 >;
 
 export interface NodeSecurity {

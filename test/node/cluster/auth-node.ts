@@ -113,6 +113,7 @@ export async function startAuthNode({
     },
     {
       clock,
+      threadMs: () => 0,
       observer: NOOP_OBSERVER,
       onPlaintextCredentials: (socket, header) => access.auditExposure(socket, header),
     },

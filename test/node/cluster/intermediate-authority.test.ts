@@ -44,7 +44,8 @@ async function openTls(files: TestCredentials): Promise<NodeTls> {
   clock.advance(Date.now());
   const options = { clusterId: 'demo', name: 'node0', directory, clock, log: NOOP_OBSERVER.log };
   const store = await CredentialStore.open(options);
-  const tls = new NodeTls({ ...options, mode: 'require', store, observer: NOOP_OBSERVER });
+  const ports = { store, observer: NOOP_OBSERVER, threadMs: () => 0 };
+  const tls = new NodeTls({ ...options, ...ports, mode: 'require' });
   after(() => tls.close());
   return tls;
 }

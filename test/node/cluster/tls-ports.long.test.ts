@@ -85,7 +85,7 @@ async function startNode(mode: 'prefer' | 'require', files = good) {
   const observer = { ...NOOP_OBSERVER, log: { ...NOOP_OBSERVER.log, warn } };
   const options = { clusterId: 'demo', name: 'node0', directory, clock, log: observer.log };
   const store = await CredentialStore.open(options);
-  const tls = new NodeTls({ ...options, mode, store, observer });
+  const tls = new NodeTls({ ...options, mode, store, observer, threadMs: () => 0 });
   const peerStreams: Link<object>[] = [];
   const onPeerStream = (link: Link<object>): LinkEvents<unknown> => {
     peerStreams.push(link);
@@ -465,7 +465,7 @@ test('a burst of clients is spread over iterations of the event loop, and delays
   });
 });
 
-test('a probe overtakes the clients that return after a failover', {
+test('a probe overtakes the clients that return after a failover, also on a starved node', {
   skip: process.platform !== 'linux' && 'needs a second loopback address',
 }, async () => {
   const node = await startNode('require');
@@ -478,6 +478,12 @@ test('a probe overtakes the clients that return after a failover', {
   for (let count = 0; count < 300; count += 1) open('127.0.0.1');
   const probe = open('127.0.0.2');
   probe.write('GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n');
+  // The process waits for a core in every iteration of its event loop.
+  const starve = (): void => {
+    node.clock.advance(20);
+    if (probe.bytesRead === 0 && !probe.destroyed) setImmediate(starve);
+  };
+  starve();
   await once(probe, 'data');
   assert.ok(connected < 150, `The probe has waited for ${connected} clients`);
   await eventually('all clients have connected', () => connected === 301);

@@ -14,12 +14,17 @@ export function readCpuTimes(): CpuTimes {
   const [quota, whole] = [readCgroupCores('/'), availableParallelism()];
   return {
     activeMs: performance.eventLoopUtilization().active,
-    threadMs: totalMs(process.threadCpuUsage()),
+    threadMs: readThreadMs(),
     processMs: totalMs(process.cpuUsage()),
     hostIdleMs: readHostIdleMs('/'),
     // Node rounds a quota down to whole cores.
     cores: quota < whole + 1 ? quota : whole,
   };
+}
+
+/** The CPU time that this thread has used. */
+export function readThreadMs(): number {
+  return totalMs(process.threadCpuUsage());
 }
 
 /** `os.cpus()` omits the time that an idle core waits for the disk, and reads more files. */

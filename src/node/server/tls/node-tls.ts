@@ -51,6 +51,8 @@ export interface NodeTlsOptions {
   readonly isProtected?: (() => boolean) | undefined;
   readonly store: CredentialStore;
   readonly clock: Clock;
+  /** The CPU time that this thread has used. */
+  readonly threadMs: () => number;
   readonly observer: Observer;
 }
 
@@ -73,11 +75,12 @@ export class NodeTls implements PeerSecurity {
   readonly #connections = { tls: 0, plaintext: 0 };
 
   constructor(options: NodeTlsOptions) {
-    const { clock, observer, store, authenticatesClients = false } = options;
+    const { clock, threadMs, observer, store, authenticatesClients = false } = options;
     const failures = new TlsFailures(options);
     this.#options = options;
     this.#failures = failures;
-    this.#pacer = new Pacer(clock, CLIENT_STEPS_MAX);
+    // On a starved node, every postponement would be overdue in wall time.
+    this.#pacer = new Pacer({ now: threadMs, soon: (step) => clock.soon(step) }, CLIENT_STEPS_MAX);
     this.#handshakes = {
       client: new TlsHandshakes({ clock, failures, requestsCertificate: authenticatesClients }),
       peer: new TlsHandshakes({ clock, failures, requestsCertificate: true }),
